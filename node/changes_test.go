@@ -216,11 +216,11 @@ func TestRollbackSurvivesKills(t *testing.T) {
 	testUpgradeKills(t, 6, 0, metadata.PhaseRolledBack, "1")
 }
 
-func testUpgradeKills(t *testing.T, steps, version int, outcome metadata.ChangePhase, inCatalog string) {
+func testUpgradeKills(t *testing.T, steps, version int, outcome metadata.ChangePhase, inCatalog string, flags ...string) {
 	eachKill(t, steps, func(r *changeRig, kill func(func(string))) {
 		out := r.startCopy()
 		kill(func(dir string) {
-			node(r.t, nil, "sql", "-e", copyScript(out, version), "--upgrade", "copy", "--data-dir", dir)
+			node(r.t, nil, append([]string{"sql", "-e", copyScript(out, version), "--upgrade", "copy", "--data-dir", dir}, flags...)...)
 		})
 		_, c := r.settled()
 		if c.Phase != outcome || c.Step != steps {

@@ -3256,6 +3256,13 @@ components:
             - tables
             - resume
           type: string
+        mode:
+          description: That of an upgrade.
+          enum:
+            - savepoint
+            - last-state
+            - stateless
+          type: string
         old:
           description: 'The job that it replaces, and Job the last one that it has started: the old version again after a rollback.'
           type: string
@@ -3324,10 +3331,20 @@ components:
           description: key, 32 hex digits of the client's own, becomes the id of the change. It makes the request safe to repeat.
           pattern: ^[0-9a-f]{32}$
           type: string
+        mode:
+          description: mode says how the old version of an upgrade ends; "" is UpgradeSavepoint.
+          enum:
+            - savepoint
+            - last-state
+            - stateless
+          type: string
         next:
           allOf:
             - $ref: '#/components/schemas/Submission'
           description: The new version. Only a statement on tables may have none.
+        no-rollback:
+          description: no-rollback makes the new version of an upgrade final as soon as it has started, and not at its first checkpoint.
+          type: boolean
         objects:
           description: objects of the catalog change when the new version becomes final.
           items:
@@ -3338,6 +3355,9 @@ components:
           type: boolean
         rescales:
           description: rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
+          type: boolean
+        resets:
+          description: resets gives the new version of an upgrade only the parallelism and the settings of its submission.
           type: boolean
         savepoint-directory:
           description: That of the savepoint of an upgrade; "" is the configured one.

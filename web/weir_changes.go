@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -63,6 +64,12 @@ type ChangeRequest struct {
 	Next *Submission `json:"next,omitempty"`
 	// Rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
 	Rescales bool `json:"rescales,omitempty"`
+	// Resets gives the new version of an upgrade only the parallelism and the settings of its submission.
+	Resets bool `json:"resets,omitempty"`
+	// Mode says how the old version of an upgrade ends; "" is UpgradeSavepoint.
+	Mode string `json:"mode,omitempty" enum:"savepoint,last-state,stateless"`
+	// NoRollback makes the new version of an upgrade final as soon as it has started, and not at its first checkpoint.
+	NoRollback bool `json:"no-rollback,omitempty"`
 	// RefusesDrops rolls an upgrade back if it would drop fields of the state.
 	RefusesDrops bool `json:"refuses-drops,omitempty"`
 	// Timeout is how long the new version of an upgrade may take until its first checkpoint, in milliseconds; 0 is a minute.
@@ -72,6 +79,13 @@ type ChangeRequest struct {
 	// Objects of the catalog change when the new version becomes final.
 	Objects []ChangedObject `json:"objects,omitempty"`
 }
+
+// The modes of an upgrade.
+const (
+	UpgradeSavepoint = "savepoint"  // the old version stops with a savepoint, from which the new one resumes
+	UpgradeLastState = "last-state" // it is cancelled, and the new version resumes from its last checkpoint
+	UpgradeStateless = "stateless"  // it is cancelled, and the new version starts without state
+)
 
 // ChangedObject is an object of the catalog in a ChangeRequest.
 type ChangedObject struct {
@@ -95,6 +109,8 @@ type Change struct {
 	Step  int    `json:"step"`
 	Kind  string `json:"kind" enum:"upgrade,tables,resume"`
 	Phase string `json:"phase" enum:"stopping,verifying,rolling-back,finishing,done,rolled-back,failed"`
+	// Mode is that of an upgrade.
+	Mode string `json:"mode,omitempty" enum:"savepoint,last-state,stateless"`
 	// Subject is the name of the job or the table.
 	Subject string `json:"subject"`
 	User    string `json:"user,omitempty"`
@@ -208,6 +224,10 @@ func postChange(r *request) (reply, error) {
 		err = Invalidf("key %.64q: it must be %d lower-case hex digits", c.Key, hexDigits)
 	case (c.Job == "") == (c.Tables == ""), c.Job != "" && c.Next == nil:
 		err = Invalidf("a change needs a job and its next version")
+	case !slices.Contains([]string{"", UpgradeSavepoint, UpgradeLastState, UpgradeStateless}, c.Mode):
+		err = Invalidf("mode %.40q: it must be %s, %s or %s", c.Mode, UpgradeSavepoint, UpgradeLastState, UpgradeStateless)
+	case (c.Mode != "" || c.NoRollback || c.Resets) && (c.Job == "" || c.Next.FromSavepoint != ""):
+		err = Invalidf("mode, no-rollback and resets apply only to the upgrade of a running job")
 	case len(c.Directory) > maxDirectory:
 		err = Invalidf("savepoint-directory has %d bytes, the limit is %d", len(c.Directory), maxDirectory)
 	case c.Timeout < 0:

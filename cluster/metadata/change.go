@@ -37,6 +37,9 @@ type Change struct {
 	Phase ChangePhase `msgpack:"Phase"`
 	// Bounded says that the new version computes a table from input that ends, and is final when it has finished.
 	Bounded bool `msgpack:"Bounded"`
+	// Mode says how the old version of an upgrade ends. NoRollback says that its new version is final as soon as it is recorded.
+	Mode       UpgradeMode `msgpack:"Mode"`
+	NoRollback bool        `msgpack:"NoRollback"`
 	// Subject names the job or the table. User is the user who has requested the change, and Request a digest of that
 	// request.
 	Subject string `msgpack:"Subject"`
@@ -91,9 +94,19 @@ type ChangeKind string
 
 // The kinds of changes.
 const (
-	ChangeUpgrade ChangeKind = "upgrade" // stops with a savepoint; final at the new version's first checkpoint
+	ChangeUpgrade ChangeKind = "upgrade" // ends as its Mode says; final at the new version's first checkpoint
 	ChangeTables  ChangeKind = "tables"  // cancels; final when the catalog names the new version
 	ChangeResume  ChangeKind = "resume"  // the old version has ended already; final at once
+)
+
+// UpgradeMode says which state an upgrade gives to the new version.
+type UpgradeMode string
+
+// The modes of upgrades.
+const (
+	FromSavepoint UpgradeMode = ""           // the old version stops with a savepoint
+	LastState     UpgradeMode = "last-state" // it is cancelled, and the new version resumes from its last checkpoint
+	Stateless     UpgradeMode = "stateless"  // it is cancelled, and the new version starts without state
 )
 
 // ChangePhase is how far a change is.
@@ -119,6 +132,9 @@ func (c *Change) Jobs() []flow.JobID {
 	}
 	return slices.DeleteFunc(ids, func(id flow.JobID) bool { return id == "" })
 }
+
+// Cancels reports whether the old jobs are cancelled, which also works if they are stuck. Otherwise they stop with a savepoint.
+func (c *Change) Cancels() bool { return c.Kind == ChangeTables || c.Mode != FromSavepoint }
 
 // Overlaps reports whether two changes have a job or a claim in common.
 func (c *Change) Overlaps(other *Change) bool {

@@ -165,8 +165,6 @@ type Run struct {
 	Suspended  bool   `json:"suspended,omitempty"`
 	// From is the state that the new version of a blue/green upgrade began with.
 	From *Restore `json:"from,omitempty"`
-	// Settings is the digest of those that the operator has submitted it with. It is empty for a version of a user.
-	Settings string `json:"settings,omitempty"`
 	// Change is its replacement by the leader, until that has ended. Declined is a version that the leader is not asked for again.
 	Change   *Change `json:"change,omitempty"`
 	Declined string  `json:"declined,omitempty"`
@@ -182,6 +180,9 @@ type Change struct {
 	// Own says that the operator has asked for the change, and Withdrawn that it has asked to undo it.
 	Own       bool `json:"own,omitempty"`
 	Withdrawn bool `json:"withdrawn,omitempty"`
+	// Mode is the upgrade mode by which the old version ends. NoRollback says that the leader keeps a new version that fails.
+	Mode       string `json:"mode,omitempty"`
+	NoRollback bool   `json:"noRollback,omitempty"`
 	// Next is the new version.
 	Next Run `json:"next"`
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/kubernetes/api"
+	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
 
@@ -48,6 +49,12 @@ func (w *world) expectLast(version string) {
 
 // Each disturbance comes after each step of the leader, seen by the operator or not, with a crash of the operator at each moment.
 func TestDisturbedChange(t *testing.T) {
+	for _, mode := range []string{"savepoint", "last-state", "stateless"} {
+		t.Run(mode, func(t *testing.T) { testDisturbedChange(t, mode) })
+	}
+}
+
+func testDisturbedChange(t *testing.T, mode string) {
 	disturbances := map[string]func(*world) (version string){
 		"none":         func(*world) string { return "" },
 		"cluster lost": func(w *world) string { w.replaceCluster(); return "" },
@@ -57,6 +64,7 @@ func TestDisturbedChange(t *testing.T) {
 		"suspended": func(w *world) string {
 			w.apply(`job: {state: suspended}`)
 			w.await("Suspended")
+			w.wasSuspended = true
 			w.absent(9)
 			if len(w.running()) > 0 {
 				w.Error("a job runs")
@@ -71,6 +79,8 @@ func TestDisturbedChange(t *testing.T) {
 				for at, reached := 1, true; reached && !t.Failed(); at++ {
 					t.Run(fmt.Sprint(name, "/", version, "/", moment, "/", at), func(t *testing.T) {
 						w := leaderWorld(t)
+						w.apply(`job: {upgradeMode: ` + mode + `}`)
+						w.discards = mode == "stateless"
 						w.crashAt = w.effects + at
 						w.beginChange(version)
 						[]func(int){w.idle, w.absent}[moment%2](moment / 2)
@@ -127,15 +137,9 @@ func TestReadinessTimeoutOfAChange(t *testing.T) {
 
 func TestUpgradesThatTheLeaderDoesNotGet(t *testing.T) {
 	for name, arrange := range map[string]func(*world){
-		"last-state": func(w *world) { w.apply(`job: {upgradeMode: last-state}`) },
-		"no rollback": func(w *world) {
-			w.apply(`flinkConfiguration: {kubernetes.operator.deployment.rollback.enabled: false}`)
-		},
-		"rescaled":      func(w *world) { w.last().Parallelism = 2 },
-		"autoscaler":    func(w *world) { w.scaling = "autoscaler" },
-		"live settings": func(w *world) { w.last().Config.Settings = map[string]string{"execution.checkpointing.interval": "9s"} },
-		"old node":      func(w *world) { w.refusal = client.ErrOldCluster },
-		"conflict":      func(w *world) { w.refusal = refusal(http.StatusConflict, "no savepoint now") },
+		"no retained checkpoints": func(w *world) { w.deleteOnCancel = true },
+		"old node":                func(w *world) { w.refusal = client.ErrOldCluster },
+		"conflict":                func(w *world) { w.refusal = refusal(http.StatusConflict, "no savepoint now") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := leaderWorld(t)
@@ -148,6 +152,47 @@ func TestUpgradesThatTheLeaderDoesNotGet(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The leader keeps the failing version, and the next spec replaces it by another change.
+func TestChangesWithoutRollback(t *testing.T) {
+	w := leaderWorld(t)
+	w.apply(`flinkConfiguration: {kubernetes.operator.deployment.rollback.enabled: false}, job: {args: [version=restarts]}`)
+	w.idle(400)
+	w.expect("1 restarts")
+	w.apply(`job: {args: [version=refused]}`)
+	w.idle(100)
+	if refused := len(w.changes) - 1; refused < 2 || refused > 8 {
+		t.Errorf("a version that cannot start was tried %d times", refused)
+	}
+	w.apply(`job: {args: [version=2]}`)
+	w.await("Stable")
+	w.expectLast("2")
+	first, last := w.changes[0].request, w.changes[len(w.changes)-1].request
+	if !first.NoRollback || !first.Resets || first.Mode != web.UpgradeSavepoint || last.Mode != web.UpgradeLastState || w.stops > 0 {
+		t.Errorf("the requests are %+v and %+v, after %d stops by the operator", first, last, w.stops)
+	}
+}
+
+func TestStatelessRollbackIsAChange(t *testing.T) {
+	w := leaderWorld(t)
+	w.discards = true
+	w.apply(`job: {upgradeMode: stateless, args: [version=restarts]}`)
+	w.await("RolledBack")
+	w.expect("1 restarts 1")
+	if len(w.changes) != 2 || w.last().began != 0 {
+		t.Errorf("after %d changes, the job has begun at %d", len(w.changes), w.last().began)
+	}
+}
+
+// A colleague has applied the wrong mode, and corrects it before the new version has started.
+func TestStatelessChangeIsWithdrawn(t *testing.T) {
+	w := leaderWorld(t)
+	w.apply(`job: {upgradeMode: stateless}`)
+	w.beginChange("2")
+	w.apply(`job: {upgradeMode: savepoint}`)
+	w.await("Stable")
+	w.expect("1 1 2")
 }
 
 func TestChangeThatCannotBeginLeavesTheJob(t *testing.T) {

@@ -1,18 +1,15 @@
 package lifecycle
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
-	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/kubernetes/api"
 	"github.com/weirstream/weir/kubernetes/spec"
 	"github.com/weirstream/weir/web"
@@ -21,9 +18,9 @@ import (
 
 // This file asks a cluster's leader to carry out an upgrade. follow.go waits for the outcome.
 //
-// The operator can upgrade a job by its own steps, in which it ends the job and submits the next one. Where the result is the same, it
-// instead requests a change, in which the leader stops the job, starts the new version, and rolls back if necessary. If the leader does not
-// carry the change out, Run.Declined records the version, and the operator takes its own steps for it.
+// If a job stays on its cluster, the operator requests a change, in which the leader ends the job, starts the new version, and rolls back
+// if necessary. To move a job to another cluster, the operator takes its own steps: it ends the job and submits the next one. It does the
+// same if the leader does not carry a change out, and Run.Declined then records the version.
 
 // leaderTimeout is never reached. The operator cancels a late change itself, because the readiness timeout may be edited during an
 // upgrade, and does not count the time in which no operator could create pods.
@@ -35,61 +32,42 @@ func digest(parts ...any) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// delegates reports whether an upgrade of old to next can be left to the leader, because the result matches the
-// spec.
-//
-// The leader always takes a savepoint, rolls back to the job that it has stopped, and carries over what was changed
-// while that job ran. So the job must stay on its cluster, run with a checkpoint, and be due to end with a savepoint.
-// The spec must ask for rollbacks, and the job must be the last stable version, to which the operator would roll back
-// too. And the job must have no changed settings or parallelism that the new version would inherit.
-func (p *Pass) delegates(ctx context.Context, old *view, next web.Submission) bool {
+// delegates reports whether the leader replaces old by the spec's version. The job must stay on its cluster, and the new version must
+// start from the old one's state, or from none.
+func (p *Pass) delegates(ctx context.Context, old *view) bool {
+	mode := p.endMode(old)
 	switch {
-	case old.Cluster != p.Fleet.Target, old.Directory == "", old.Declined == p.Plan.Version:
+	case old.Cluster != p.Fleet.Target, old.Declined == p.Plan.Version:
 		return false
-	case old.State != "RUNNING", old.Checkpoint == 0, p.endMode(old) != api.Savepoint:
+	case p.redeploys(), old.Checkpoint == 0 && p.record().Restore == nil: // initialSavepointPath applies
 		return false
-	case old.checkpoints.Settings.DeleteOnCancel: // the state must be found without the leader if the cluster is lost
-		return false
-	case !p.Plan.Rollback, p.rollingBack(), old.Settings != digest(old.job.Config.Settings):
+	case mode != api.Stateless && (old.Directory == "" || old.checkpoints.Settings.DeleteOnCancel):
+		return false // the state must be found without the leader if the cluster is lost
+	case mode == api.Savepoint && old.State != "RUNNING":
 		return false
 	}
-	if _, err := old.cluster.Changes(ctx); err != nil { // as with release 0.5
+	_, err := old.cluster.Changes(ctx) // release 0.5 has none
+	return err == nil
+}
+
+// leaderRollsBack reports whether the operator would return to old, with its state, if the new version failed. The leader can then do that
+// by itself. Otherwise a rollback is another change, to the last stable spec.
+func (p *Pass) leaderRollsBack(old *view) bool {
+	if !p.Plan.Rollback || p.rollingBack() || p.Plan.UpgradeMode == api.Stateless {
 		return false
 	}
 	stable, err := spec.Parse(p.Name, p.Status.ReconciliationStatus.LastStableSpec)
-	return err == nil && stable.Version == old.Version && getsParallelism(ctx, old, next.Parallelism)
-}
-
-// getsParallelism reports whether the leader would give the next version the same parallelism as a job that is
-// submitted from scratch. asked is the parallelism in the submission, or 0 for the cluster's default. It reports false
-// in case of doubt, as when the job scales automatically.
-//
-// A value that differs from the old job's replaces all of its parallelism. Otherwise the next version inherits that, so
-// no operator may have a parallelism of its own. If asked is 0, the old job's value must also equal the cluster's
-// default.
-func getsParallelism(ctx context.Context, old *view, asked int) bool {
-	scaling, err := old.cluster.Scaling(ctx, old.ID)
-	has := old.job.Parallelism
-	switch {
-	case err != nil, scaling.Mode != "off" && scaling.Mode != "advice":
-		return false
-	case asked != 0 && asked != has:
-		return true
-	case slices.ContainsFunc(old.job.Vertices, func(v web.Vertex) bool { return v.Parallelism != min(has, cmp.Or(v.MaxParallelism, has)) }):
-		return false
-	case asked != 0:
-		return true
-	}
-	settings, err := old.cluster.Settings(ctx)
-	isDefault := func(s web.Setting) bool { return s.Key == jobconfig.Parallelism && s.Value == strconv.Itoa(has) }
-	return err == nil && slices.ContainsFunc(settings, isDefault)
+	return err == nil && stable.Version == old.Version
 }
 
 // delegate records an upgrade by the leader, and requests it.
 func (p *Pass) delegate(old *view, prepared web.Prepared) error {
-	key := digest(p.UID, strconv.FormatInt(p.Generation, 10), old.ID)
+	if err := p.delayed(); err != nil {
+		return err
+	}
+	key := digest(p.UID, strconv.FormatInt(p.Generation, 10), old.ID, p.Plan.Version)
 	next := p.newRun(p.Fleet.Cluster(old.Cluster), prepared, key)
-	old.Change = &api.Change{ID: key, Own: true, Next: *next}
+	old.Change = &api.Change{ID: key, Own: true, Mode: p.endMode(old), NoRollback: !p.leaderRollsBack(old), Next: *next}
 	p.Event(false, changeEvent, fmt.Sprintf("asking the leader to replace job %s by job %s, in change %s", old.ID, next.ID, key))
 	for _, note := range prepared.Notes {
 		p.Event(false, "SpecNote", note)
@@ -107,7 +85,7 @@ func (p *Pass) request(old *view) error {
 	if p.withdraws(change) {
 		return p.abandonChange(old.Run)
 	}
-	prepared, preparation, err := p.prepare(c, &api.Restore{Path: old.newest.Location, Graph: old.Graph}, false)
+	prepared, preparation, err := p.prepare(c, p.stateAfter(old), false)
 	if err != nil {
 		return err
 	}
@@ -121,16 +99,16 @@ func (p *Pass) request(old *view) error {
 	if err := p.Save(); err != nil {
 		return err
 	}
-	s.FromSavepoint, s.Detached = "", true
+	s.FromSavepoint, s.AllowNonRestored, s.Detached = "", s.AllowNonRestored && change.Mode != api.Stateless, true
 	r := web.ChangeRequest{
-		Key: change.ID, Job: old.ID, Next: &s, Rescales: true, RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(),
-		Directory: old.StopDirectory,
+		Key: change.ID, Job: old.ID, Next: &s, Mode: change.Mode, NoRollback: change.NoRollback, Resets: true,
+		RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(), Directory: old.StopDirectory,
 	}
 	begun, err := Do(p.Tasks, p.Now, changeTask(change), func(ctx context.Context) (web.Change, error) { return c.BeginChange(ctx, r) })
 	switch status := client.StatusOf(err); {
 	case err == nil:
 		p.notePhase(old.Run, begun)
-		return Waiting("JobStopping", "job %s is stopping with a savepoint", old.ID)
+		return stopping(old.ID, change.Mode)
 	case errors.Is(err, ErrPending):
 		return Waiting("Preparing", "the leader is checking the new version")
 	case errors.Is(err, client.ErrOldCluster):
@@ -148,7 +126,7 @@ func (p *Pass) request(old *view) error {
 
 // withdraws reports whether a change is to be undone. A user's change is left alone unless the resource is being deleted.
 func (p *Pass) withdraws(change *api.Change) bool {
-	return p.Deleting || change.Own && (!p.wanted(&change.Next) || p.Plan.UpgradeMode == api.Stateless)
+	return p.Deleting || change.Own && (!p.wanted(&change.Next) || (p.Plan.UpgradeMode == api.Stateless) != (change.Mode == api.Stateless))
 }
 
 // abandonChange forgets a request that the leader has not confirmed. The request may still be on its way, and would

@@ -31,16 +31,7 @@ func (p *Pass) replace(ctx context.Context, old *view) error {
 	if err != nil {
 		return err
 	}
-	from := p.record().Restore
-	switch {
-	case p.redeploys():
-		from = nil
-	case p.discards(old.Version), p.stranded(old.Run):
-		from = &api.Restore{}
-	case old.newest.ID > 0 || !p.rollingBack():
-		from = &api.Restore{Path: old.newest.Location, Graph: old.Graph}
-	}
-	prepared, _, err := p.prepare(c, from, overlaps)
+	prepared, _, err := p.prepare(c, p.stateAfter(old), overlaps)
 	if err != nil {
 		return err
 	}
@@ -56,10 +47,31 @@ func (p *Pass) replace(ctx context.Context, old *view) error {
 			return Waiting("WaitingForSlots", "the new version needs %d slots, and there are %d", needed, slots.Total)
 		}
 	}
-	if p.delegates(ctx, old, prepared.Submission) {
+	if p.delegates(ctx, old) {
 		return p.delegate(old, prepared)
 	}
 	return p.end(old)
+}
+
+// stateAfter returns the state with which the successor of old is compared; nil for initialSavepointPath.
+func (p *Pass) stateAfter(old *view) *api.Restore {
+	switch {
+	case p.redeploys():
+		return nil
+	case p.discards(old.Version), p.stranded(old.Run):
+		return &api.Restore{}
+	case old.newest.ID > 0 || !p.rollingBack():
+		return &api.Restore{Path: old.newest.Location, Graph: old.Graph}
+	}
+	return p.record().Restore
+}
+
+// stopping reports that a job is being ended in a mode.
+func stopping(id, mode string) error {
+	if mode == api.Savepoint {
+		return Waiting("JobStopping", "job %s is stopping with a savepoint", id)
+	}
+	return Waiting("JobStopping", "job %s is being cancelled", id)
 }
 
 // endMode chooses how to end a job.
@@ -109,7 +121,7 @@ func (p *Pass) end(v *view) error {
 			v.StopFailed = true
 			return Failure("SavepointFailed", "job %s keeps running, because it cannot stop with a savepoint: %v", id, err)
 		}
-		return Waiting("JobStopping", "job %s is stopping with a savepoint", id)
+		return stopping(id, mode)
 	}
 	// The state of a version that is rolled back is of no use, and its first checkpoint would commit its output.
 	fresh := mode == api.LastState && v.State == "RUNNING" && !p.Deleting && !p.redeploys() && (v.Checkpoint > 0 || !p.rollingBack())
@@ -132,5 +144,5 @@ func (p *Pass) cancel(v *view, checkpointFirst bool) error {
 	if err == nil && v.State != "CANCELLING" {
 		p.Tasks.Forget("cancel " + v.Key) // a new leader may not know of the request
 	}
-	return Waiting("JobStopping", "job %s is being cancelled", id)
+	return stopping(id, api.LastState)
 }

@@ -71,8 +71,7 @@ func (p *Pass) noticeChange(ctx context.Context, run *api.Run, seen *view) error
 		return nil
 	}
 	id := all[at].ID
-	run.Change = &api.Change{ID: id, Next: renamed(run, web.JobID(programOf(run), id))}
-	run.Change.Next.Settings = ""
+	run.Change = &api.Change{ID: id, Mode: all[at].Mode, Next: renamed(run, web.JobID(programOf(run), id))}
 	p.Event(true, "ChangedOutside", fmt.Sprintf("job %s is changed outside the operator, in change %s: the resource follows it, and "+
 		"the next upgrade returns to the spec", run.ID, id))
 	return nil
@@ -157,14 +156,15 @@ func (p *Pass) attend(ctx context.Context, c Cluster, run *api.Run, old *view, s
 		return p.withdraw(ctx, c, run)
 	}
 	switch {
-	case old != nil && (change.Own || p.Deleting) && p.endMode(old) != api.Savepoint: // the leader would wait for a savepoint
+	case old != nil && (change.Own || p.Deleting) && change.Mode == api.Savepoint && p.endMode(old) != api.Savepoint:
+		// The leader would wait for the savepoint.
 		return p.end(old)
 	case seen.WaitsFor != "":
 		return Failure("ChangeBlocked", "%s, and waits: %s", describe(seen), seen.WaitsFor)
 	case change.Own && seen.Reason != "":
 		return Waiting("RollingBack", "%s", describe(seen))
 	case change.Own && seen.Phase == phaseStopping:
-		return Waiting("JobStopping", "job %s is stopping with a savepoint", run.ID)
+		return stopping(run.ID, change.Mode)
 	case change.Own && seen.Phase == phaseVerifying && current != nil:
 		if err := p.serve(current); err != nil {
 			return err
@@ -197,7 +197,7 @@ func (p *Pass) conclude(ctx context.Context, c Cluster, slot **api.Run, seen web
 		}
 	case change.Own:
 		if seen.Phase == web.ChangeFailed {
-			run.Ending = cmp.Or(run.Ending, api.Savepoint) // so it is resumed even if the spec has been reverted
+			run.Ending = cmp.Or(run.Ending, change.Mode) // so it is resumed even if the spec has been reverted
 		}
 		return p.decline(run, seen.Reason)
 	}

@@ -25,7 +25,7 @@ func programOf(run *api.Run) string { return run.ID[:max(0, strings.LastIndex(ru
 // renamed returns the record of another job of the same version, on the same cluster.
 func renamed(run *api.Run, id string) api.Run {
 	next := api.Run{
-		ID: id, Key: id, Cluster: run.Cluster, Version: run.Version, Graph: run.Graph, Settings: run.Settings,
+		ID: id, Key: id, Cluster: run.Cluster, Version: run.Version, Graph: run.Graph,
 		StopDirectory: strings.TrimSuffix(run.StopDirectory, run.ID+stopSuffix) + id + stopSuffix,
 	}
 	if run.Directory != "" {
@@ -73,8 +73,13 @@ func (p *Pass) succeed(ctx context.Context, c Cluster, slot **api.Run, id string
 	}
 	next.State = "CREATED"
 	from := &api.Restore{Path: absolute(p.Fleet.Cluster(run.Cluster), job.Config.FromSavepoint), Version: writer.Version, Graph: writer.Graph}
-	if from.Path == "" { // its start is unknown, so only a checkpoint of its own can be resumed from
+	switch before := p.record().Restore; {
+	case err != nil || job.Lost: // its start is unknown, so only a checkpoint of its own can be resumed from
 		next.Checkpoint = max(next.Checkpoint, 1)
+	case from.Path == "":
+		from = &api.Restore{Version: next.Version}
+	case before != nil && before.Path == from.Path: // the old job has completed no checkpoint
+		from = before
 	}
 	*slot = &next
 	if slot == &p.record().Other {
@@ -105,12 +110,15 @@ func (p *Pass) findHeir(ctx context.Context, c Cluster, slot **api.Run) error {
 // they may have left checkpoints that are newer than those of run (see newestRestore).
 func loseChange(run *api.Run) {
 	run.Heirs = heirsOf(run)
+	if run.Change.Mode == api.Stateless {
+		run.Ending = api.Stateless
+	}
 	run.Change, run.State = nil, api.Lost
 }
 
-// newestRestore returns the newest state of a job and of its heirs, or nil if none has completed a checkpoint.
-func (p *Pass) newestRestore(ctx context.Context, run *api.Run) (newest *api.Restore, _ error) {
-	for _, candidate := range append(slices.Clone(run.Heirs), *run) {
+// newestRestore returns the state of the first of some jobs that has completed a checkpoint, or nil if none has.
+func (p *Pass) newestRestore(ctx context.Context, jobs []api.Run) (newest *api.Restore, _ error) {
+	for _, candidate := range jobs {
 		path, err := p.newestState(ctx, &candidate)
 		if err != nil {
 			return nil, err

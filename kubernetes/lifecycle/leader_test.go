@@ -17,20 +17,11 @@ type fakeLeader struct {
 	changes      []*fakeChange
 	refusal      error // of each request
 	stopBlocks   bool
-	scaling      string
 }
 
 type fakeChange struct {
 	web.Change
 	request web.ChangeRequest
-}
-
-func (w *world) Scaling(context.Context, string) (web.Scaling, error) {
-	return web.Scaling{Mode: cmp.Or(w.scaling, "off")}, nil
-}
-
-func (w *world) Settings(context.Context) ([]web.Setting, error) {
-	return []web.Setting{{Key: "parallelism.default", Value: "1"}}, nil
 }
 
 func (w *world) Changes(context.Context) (all []web.Change, _ error) {
@@ -44,7 +35,7 @@ func (w *world) Changes(context.Context) (all []web.Change, _ error) {
 }
 
 func (w *world) BeginChange(_ context.Context, r web.ChangeRequest) (web.Change, error) {
-	c := web.Change{ID: r.Key, Old: r.Job, Phase: phaseStopping}
+	c := web.Change{ID: r.Key, Old: r.Job, Mode: r.Mode, Phase: phaseStopping}
 	return c, w.effect(func() error {
 		if w.refusal == nil {
 			w.changes, w.find(r.Job).Change = append(w.changes, &fakeChange{c, r}), c.ID
@@ -54,7 +45,14 @@ func (w *world) BeginChange(_ context.Context, r web.ChangeRequest) (web.Change,
 }
 
 func (w *world) CancelChange(context.Context, string) (web.Change, error) {
-	return web.Change{}, w.effect(func() error { w.changes[len(w.changes)-1].Reason = "the change was cancelled"; return nil })
+	return web.Change{}, w.effect(func() error {
+		c := w.changes[len(w.changes)-1]
+		if c.Phase == "finishing" {
+			return refusal(http.StatusConflict, "its new version is final")
+		}
+		c.Reason = "the change was cancelled"
+		return nil
+	})
 }
 
 func submissionOf(version string) web.Submission {
@@ -64,7 +62,7 @@ func submissionOf(version string) web.Submission {
 // changeByHand upgrades or resumes the last job, as a user does.
 func (w *world) changeByHand(version string) {
 	s := submissionOf(version)
-	c := web.Change{ID: client.NewKey(), Old: w.last().ID, Phase: phaseStopping}
+	c := web.Change{ID: client.NewKey(), Old: w.last().ID, Mode: web.UpgradeSavepoint, Phase: phaseStopping}
 	w.changes, w.last().Change = append(w.changes, &fakeChange{c, web.ChangeRequest{Next: &s}}), c.ID
 }
 
@@ -72,29 +70,46 @@ func (w *world) advance(c *fakeChange) {
 	old, next := w.find(c.Old), w.find(c.Job)
 	end := func(phase string) { c.Phase, c.Ended, old.Change = phase, 1, "" }
 	start := func(s web.Submission, key string) bool {
-		s.Key, s.FromSavepoint = key, old.history[0].Location
+		s.Key, s.FromSavepoint = key, old.from
+		if len(old.history) > 0 {
+			s.FromSavepoint = old.history[0].Location
+		}
+		if key == c.ID && c.Mode == web.UpgradeStateless {
+			s.FromSavepoint = ""
+		}
 		started := w.launch(s) == nil
 		if started {
 			c.Job = w.last().ID
 		}
 		return started
 	}
+	cancels := c.Mode != web.UpgradeSavepoint
 	switch {
-	case c.Ended != 0, old.State == "RUNNING" && w.stopBlocks:
+	case c.Ended != 0:
+	case cancels && slices.Contains(w.running(), old):
+		old.State = "CANCELLED"
+	case old.State == "RUNNING" && w.stopBlocks:
 	case old.State == "RUNNING" && w.stopFails:
 		c.Reason = "the disk is full"
 		end(web.ChangeRolledBack)
 	case old.State == "RUNNING":
 		w.store(old, "/"+old.cluster+"/"+old.ID, true, true)
 		old.State = "STOPPED"
-	case old.State != "STOPPED":
+	case old.State != "STOPPED" && !cancels:
 		c.Reason = "the job has ended"
 		end(web.ChangeFailed)
 	case c.Phase == phaseRollingBack:
 		start(submissionOf(old.version), c.ID+"/"+old.ID)
 		end(web.ChangeRolledBack)
 	case c.Phase == phaseStopping && c.Reason == "" && start(*c.request.Next, c.ID):
-		c.Phase = phaseVerifying
+		if c.Phase = phaseVerifying; c.request.NoRollback {
+			c.Phase = "finishing"
+		}
+	case next != nil && c.request.NoRollback && next.State == "FAILED":
+		c.Reason = "it is broken"
+		end(web.ChangeFailed)
+	case next != nil && c.request.NoRollback:
+		end(web.ChangeDone)
 	case next == nil, next.State == "FAILED":
 		c.Phase, c.Reason = phaseRollingBack, cmp.Or(c.Reason, "it is broken")
 	case len(next.history) > 0:

@@ -24,8 +24,6 @@ type Cluster interface {
 	Stop(ctx context.Context, id string, s web.Stop) (string, error)
 	Savepoint(ctx context.Context, id, directory string) (string, error)
 	Checkpoint(ctx context.Context, id string) error
-	Scaling(ctx context.Context, id string) (web.Scaling, error)
-	Settings(ctx context.Context) ([]web.Setting, error)
 	Graph(ctx context.Context, s web.Submission) (web.Graph, error)
 	BeginChange(ctx context.Context, r web.ChangeRequest) (web.Change, error)
 	Changes(ctx context.Context) ([]web.Change, error)

@@ -62,11 +62,17 @@ func (p *Pass) inherit(ctx context.Context) error {
 		}
 	case run.Ending == api.Stateless, p.discards(run.Version), p.stranded(run) && p.Plan.UpgradeMode == api.Stateless,
 		run.Suspended && p.Plan.UpgradeMode == api.Stateless:
+		// A lost change may have started the spec's version, whose own state is kept.
+		heirs := slices.DeleteFunc(slices.Clone(run.Heirs), func(heir api.Run) bool { return run.Suspended || heir.Version != p.Plan.Version })
+		newest, err := p.newestRestore(ctx, heirs)
+		if err != nil {
+			return err
+		}
 		if run.Checkpoint > 0 || r.Restore != nil { // until then, initialSavepointPath applies
-			r.Restore = empty
+			r.Restore = cmp.Or(newest, empty)
 		}
 	default:
-		newest, err := p.newestRestore(ctx, run)
+		newest, err := p.newestRestore(ctx, append(slices.Clone(run.Heirs), *run))
 		if err != nil {
 			return err
 		}
@@ -245,7 +251,7 @@ const stopSuffix = "-stop"
 
 func (p *Pass) newRun(target *api.Cluster, prepared web.Prepared, key string) *api.Run {
 	run := &api.Run{Key: key, Cluster: target.ID, Version: p.Plan.Version, Sent: p.now(), Graph: pack(prepared.Description)}
-	run.ID, run.Settings = web.JobID(prepared.Submission.Program, run.Key), digest(prepared.Submission.Settings)
+	run.ID = web.JobID(prepared.Submission.Program, run.Key)
 	run.StopDirectory = absolute(target, cmp.Or(target.Savepoints, "savepoints")) + "/" + run.ID + stopSuffix
 	if target.Store != "" {
 		run.Directory = absolute(target, run.ID)

@@ -46,6 +46,8 @@ type world struct {
 	loseSubmission bool
 	overlapAllowed bool
 	deleting       bool
+	wasSuspended   bool
+	discards       bool // upgrades are stateless
 
 	// effects counts the moments before and after each write and request. At number crashAt the operator dies.
 	effects, crashAt int
@@ -184,7 +186,11 @@ func (w *world) expect(versions string) {
 	w.Helper()
 	var got []string
 	for i, j := range w.jobs {
-		if got = append(got, j.version); i > 0 && j.began != w.jobs[i-1].count {
+		got = append(got, j.version)
+		if i == 0 || w.discards && j.began == 0 && (j.version != w.jobs[i-1].version || w.wasSuspended) {
+			continue
+		}
+		if j.began != w.jobs[i-1].count || w.discards && j.began > 0 && j.version != w.jobs[i-1].version {
 			w.Errorf("job %d has begun at %d (%s), but its predecessor had reached %d", i, j.began, j.from, w.jobs[i-1].count)
 		}
 	}

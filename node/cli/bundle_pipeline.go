@@ -120,7 +120,7 @@ func (f *runFlags) replacePipeline(s *session, job registry.Job, rescales bool) 
 	if f.fromSavepoint != "" {
 		return usageError{errors.New("--replace takes a savepoint of its own: omit --from-savepoint")}
 	}
-	old, err := s.runningJob(f.replace)
+	old, err := s.replacedJob(f.replace, f.upgrading)
 	if err != nil {
 		return err
 	}
@@ -141,9 +141,9 @@ func (f *runFlags) replacePipeline(s *session, job registry.Job, rescales bool) 
 		err = s.checkPipelineUpgrade(was, next, f.reload)
 	}
 	if err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+		return fmt.Errorf("%s: %w", unchanged(old), err)
 	}
-	return s.upgrade(old, web.ChangeRequest{Next: &next, Rescales: rescales}, f.replaceTime, nil)
+	return s.upgrade(old, web.ChangeRequest{Next: &next, Rescales: rescales}, f.upgrading, nil)
 }
 
 func pipelineDropSlotCommand() *cobra.Command {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -114,8 +113,12 @@ func (s *session) watchChange(c web.Change) (web.Change, error) {
 	}
 	var told web.Change
 	report := func(now web.Change) {
-		if now.Kind == "upgrade" && now.From != "" && told.From == "" {
+		switch {
+		case now.From == "" || told.From != "":
+		case now.Mode == web.UpgradeSavepoint:
 			s.say("job %s has stopped; savepoint %s", now.Old, now.From)
+		case now.Mode == web.UpgradeLastState:
+			s.say("job %s has ended; checkpoint %s", now.Old, now.From)
 		}
 		if now.Phase == "verifying" && told.Phase != now.Phase {
 			s.say("waiting for the first checkpoint of job %s", now.Job)
@@ -135,10 +138,13 @@ func (s *session) watchChange(c web.Change) (web.Change, error) {
 	return c, err
 }
 
-// upgrade has the leader replace a running job, and waits for the outcome. limit is web.ChangeRequest.Timeout. report, which may
-// be nil, is called with the savepoint if the new version stays.
-func (s *session) upgrade(old web.Job, r web.ChangeRequest, limit time.Duration, report func(savepoint string)) error {
-	r.Job, r.Timeout, r.Next.FromSavepoint = old.ID, max(limit.Milliseconds(), 1), ""
+// upgrade has the leader replace a running job, and waits for the outcome. report, which may be nil, is called with the savepoint or
+// checkpoint if the new version stays.
+func (s *session) upgrade(old web.Job, r web.ChangeRequest, how upgradeFlags, report func(savepoint string)) error {
+	r.Job, r.Timeout, r.Next.FromSavepoint = old.ID, max(how.timeout.Milliseconds(), 1), ""
+	if how.lastState {
+		r.Mode = web.UpgradeLastState
+	}
 	c, err := s.BeginChange(s.ctx, r)
 	if err == nil {
 		c, err = s.watchChange(c)
@@ -147,9 +153,9 @@ func (s *session) upgrade(old web.Job, r web.ChangeRequest, limit time.Duration,
 	case errors.Is(err, client.ErrChangePending):
 		return err
 	case err != nil:
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+		return fmt.Errorf("%s: %w", unchanged(old), err)
 	case c.Phase == web.ChangeRolledBack && c.Job == "":
-		return fmt.Errorf("job %s keeps running unchanged: %s", old.ID, c.Reason)
+		return fmt.Errorf("%s: %s", unchanged(old), c.Reason)
 	case c.Phase == web.ChangeRolledBack:
 		return fmt.Errorf("the new version failed, and the old one is running again as %s: %s", c.Job, c.Reason)
 	case c.Phase == web.ChangeFailed && c.From != "":

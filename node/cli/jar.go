@@ -113,9 +113,9 @@ func runJarCommand() *cobra.Command {
 	fl.BoolVar(&f.local, "local", false, "run on this machine, without a cluster")
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
 	fl.StringVar(&f.replace, "replace", "", "on a cluster: running job to upgrade; it stops with a savepoint, from which the jar resumes")
-	fl.DurationVar(&f.replaceTime, "replace-timeout", replaceTime, "with --replace: how long the first checkpoint may take before a rollback")
-	dependOn(fl, "replace", "replace-timeout")
-	for _, name := range []string{"detached", "replace", "replace-timeout"} {
+	f.upgrading.add(fl, "replace")
+	dependOn(fl, "replace", upgradeFlagNames...)
+	for _, name := range append([]string{"detached", "replace"}, upgradeFlagNames...) {
 		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
 	}
 	f.connect.add(c)
@@ -259,7 +259,7 @@ func (f *jarFlags) upload(s *session, job jars.Job) (web.Submission, error) {
 
 // replaceJar puts the program's only job in the place of a running one, whose parallelism is the default.
 func (f *jarFlags) replaceJar(c *cobra.Command, s *session, program jars.Program) error {
-	old, err := s.runningJob(f.replace)
+	old, err := s.replacedJob(f.replace, f.upgrading)
 	if err != nil {
 		return err
 	}
@@ -282,9 +282,9 @@ func (f *jarFlags) replaceJar(c *cobra.Command, s *session, program jars.Program
 		return errors.Join(err, collect(next))
 	})
 	if err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+		return fmt.Errorf("%s: %w", unchanged(old), err)
 	}
-	return s.replaceByPlanned(old, jobs, web.ChangeRequest{Rescales: true}, f.replaceTime)
+	return s.replaceByPlanned(old, jobs, web.ChangeRequest{Rescales: true}, f.upgrading)
 }
 
 // runLocally returns when the program and all its jobs have ended. If the program fails, its jobs are cancelled.

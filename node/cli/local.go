@@ -62,7 +62,7 @@ type runFlags struct {
 	allowNonRestored bool
 	define           []string // settings for this job alone
 	replace          string   // the job that a program takes the place of
-	replaceTime      time.Duration
+	upgrading        upgradeFlags
 	also             []string // executables of the program for other platforms
 }
 

@@ -71,7 +71,7 @@ func (f *runFlags) runProgram(s *session, path, job string, parallelism bool) er
 		return usageError{errors.New("--verify needs the file of the program, not its digest")}
 	}
 	if f.replace != "" {
-		if stored || f.fromSavepoint != "" || f.replaceTime <= 0 {
+		if stored || f.fromSavepoint != "" || f.upgrading.timeout <= 0 {
 			return usageError{errors.New("--replace needs the file of the new version and a --replace-timeout above 0; it takes its " +
 				"own savepoint, so omit --from-savepoint")}
 		}

@@ -84,7 +84,7 @@ func pythonArguments(args []string) []string {
 
 func isReplaceFlag(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
-	return name == "--replace" || name == "--replace-timeout"
+	return name == "--replace" || strings.HasPrefix(name, "--") && slices.Contains(upgradeFlagNames, name[2:])
 }
 
 type pythonFlags struct {
@@ -122,8 +122,8 @@ func runPythonCommand() *cobra.Command {
 	fl.BoolVarP(&f.detached, "detached", "d", false, "on a cluster: leave the jobs running when the program ends, which is the default")
 	fl.StringVar(&f.upgrade, "replace", "", "on a cluster, before -py: running job to upgrade; it stops with a savepoint, from which "+
 		"the program's job resumes")
-	fl.DurationVar(&f.upgradeTime, "replace-timeout", replaceTime, "with --replace: how long the first checkpoint may take before a rollback")
-	for _, name := range []string{"detached", "replace", "replace-timeout"} {
+	f.upgrading.add(fl, "replace")
+	for _, name := range append([]string{"detached", "replace"}, upgradeFlagNames...) {
 		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
 	}
 	for _, w := range workerFlags {
@@ -150,8 +150,8 @@ func (f *pythonFlags) run(c *cobra.Command, args []string) error {
 	if err := checkPlace(c.Flags(), f.local); err != nil {
 		return err
 	}
-	if f.upgrade == "" && c.Flags().Changed("replace-timeout") {
-		return usageError{errors.New("--replace-timeout needs --replace JOB, before -py")}
+	if at := slices.IndexFunc(upgradeFlagNames, c.Flags().Changed); at >= 0 && f.upgrade == "" {
+		return usageError{fmt.Errorf("--%s needs --replace JOB, before -py", upgradeFlagNames[at])}
 	}
 	if f.upgrade != "" && f.planTo != "" {
 		return usageError{errors.New("the program is only being planned, so it cannot replace a job: omit --replace")}
@@ -197,19 +197,19 @@ func (f *pythonFlags) run(c *cobra.Command, args []string) error {
 
 // replace runs the program, which only plans its job, and puts that job in the place of a running one.
 func (f *pythonFlags) replace(s *session, program *exec.Cmd, rescales bool) error {
-	old, err := s.runningJob(f.upgrade)
+	old, err := s.replacedJob(f.upgrade, f.upgrading)
 	if err != nil {
 		return err
 	}
 	if err := runPython(program); err != nil {
-		s.say("job %s keeps running unchanged", old.ID)
+		s.say("%s", unchanged(old))
 		return err // it has the program's exit status
 	}
 	jobs, err := sqlengine.ReadPlanned(f.planTo)
 	if err != nil {
 		return err
 	}
-	return s.replaceByPlanned(old, jobs, web.ChangeRequest{Rescales: rescales}, f.upgradeTime)
+	return s.replaceByPlanned(old, jobs, web.ChangeRequest{Rescales: rescales}, f.upgrading)
 }
 
 // environment extracts the Python package into dir, and returns the program's environment variables.

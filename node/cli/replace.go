@@ -15,21 +15,33 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
-// replaceTime is how long a new version has by default until its first checkpoint is complete.
-const replaceTime = time.Minute
-
-// runningJob returns the details of the job that an upgrade replaces.
-func (s *session) runningJob(name string) (web.Job, error) {
+// replacedJob returns the details of the job that an upgrade replaces. With --last-state, it may have ended.
+func (s *session) replacedJob(name string, how upgradeFlags) (web.Job, error) {
 	found, err := s.job(name, liveJob)
 	if err != nil {
-		return web.Job{}, err
+		ended, missing := s.job(name, anyJob)
+		switch {
+		case missing != nil:
+			return web.Job{}, err
+		case !how.lastState:
+			return web.Job{}, fmt.Errorf("%w: to start the new version from its last checkpoint, add --last-state", err)
+		}
+		found = ended
 	}
 	return s.Job(s.ctx, found.ID)
 }
 
+// unchanged begins the message of an upgrade that has not touched the job.
+func unchanged(old web.Job) string {
+	if old.State.Terminal() {
+		return fmt.Sprintf("job %s stays %s", old.ID, old.State)
+	}
+	return fmt.Sprintf("job %s keeps running unchanged", old.ID)
+}
+
 // replaceJob puts a program in the place of a running job, after it has checked what becomes of the state.
 func (f *runFlags) replaceJob(s *session, path, name string, parallelism bool) error {
-	old, err := s.runningJob(f.replace)
+	old, err := s.replacedJob(f.replace, f.upgrading)
 	if err != nil {
 		return err
 	}
@@ -47,18 +59,18 @@ func (f *runFlags) replaceJob(s *session, path, name string, parallelism bool) e
 		return err
 	}
 	if err := change.refusal(f.allowNonRestored); err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+		return fmt.Errorf("%s: %w", unchanged(old), err)
 	}
-	preview, err := s.previewLastCheckpoint(old.ID, next, f.replaceTime)
+	preview, err := s.previewLastCheckpoint(old.ID, next, f.upgrading.timeout)
 	if err == nil && !f.allowNonRestored {
 		err = preview.RefuseDrops()
 	}
 	if err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+		return fmt.Errorf("%s: %w", unchanged(old), err)
 	}
 	// The savepoint decides: it may have state that the last checkpoint did not have.
 	r := web.ChangeRequest{Next: &next, Rescales: parallelism, RefusesDrops: !f.allowNonRestored}
-	return s.upgrade(old, r, f.replaceTime, func(savepoint string) {
+	return s.upgrade(old, r, f.upgrading, func(savepoint string) {
 		next.FromSavepoint = savepoint
 		g, _ := s.Graph(s.ctx, next) // without a preview, the report says that the types could not be compared
 		s.say("%s", change.report(g.Restore))

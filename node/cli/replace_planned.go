@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/node/registry"
@@ -18,7 +17,7 @@ import (
 var keepSQLState func(s *session, old web.Job, next *web.Submission) error
 
 // replaceByPlanned upgrades old to the only one of jobs. r has the other fields of the request.
-func (s *session) replaceByPlanned(old web.Job, jobs []web.Submission, r web.ChangeRequest, limit time.Duration) error {
+func (s *session) replaceByPlanned(old web.Job, jobs []web.Submission, r web.ChangeRequest, how upgradeFlags) error {
 	var err error
 	switch {
 	case len(jobs) != 1:
@@ -27,14 +26,14 @@ func (s *session) replaceByPlanned(old web.Job, jobs []web.Submission, r web.Cha
 		err = errors.New("--replace takes a savepoint of its own: do not name another")
 	}
 	if err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+		return fmt.Errorf("%s: %w", unchanged(old), err)
 	}
 	r.Next = &jobs[0]
-	return s.replaceBy(old, r, limit)
+	return s.replaceBy(old, r, how)
 }
 
 // replaceBy upgrades old to r.Next, which is a SQL job or has the operators of a jar. The leader checks the state of the latter.
-func (s *session) replaceBy(old web.Job, r web.ChangeRequest, limit time.Duration) error {
+func (s *session) replaceBy(old web.Job, r web.ChangeRequest, how upgradeFlags) error {
 	if err := refuseOtherKind(old, *r.Next); err != nil {
 		return err
 	}
@@ -43,7 +42,7 @@ func (s *session) replaceBy(old web.Job, r web.ChangeRequest, limit time.Duratio
 			return err
 		}
 	}
-	return s.upgrade(old, r, limit, nil)
+	return s.upgrade(old, r, how, nil)
 }
 
 // refuseOtherKind returns an error unless next is of the kind of job that can restore the state of old.

@@ -63,15 +63,14 @@ func (f *runFlags) addCluster(c *cobra.Command) {
 		"checkpoint store, an absolute path shared by all nodes, or s3://bucket/path")
 	fl.StringVar(&f.replace, "replace", "", "on a cluster: running job to upgrade to PROGRAM or PIPELINE.yaml; it stops with a "+
 		"savepoint, from which the new version resumes")
-	fl.DurationVar(&f.replaceTime, "replace-timeout", replaceTime, "with --replace: roll back to the old version if the new one "+
-		"completes no checkpoint within this time")
-	dependOn(fl, "replace", "replace-timeout")
+	f.upgrading.add(fl, "replace")
+	dependOn(fl, "replace", upgradeFlagNames...)
 	fl.StringArrayVar(&f.also, "also", nil, "on a cluster: a build of PROGRAM for nodes with another OS or architecture; may be repeated")
 	fl.BoolVar(&f.allowNonRestored, "allow-non-restored-state", false, "on a cluster: drop state that the job no longer uses; with "+
 		"--replace, also fields removed from its types")
 	fl.StringArrayVarP(&f.define, "define", "D", nil, "a per-job setting, as KEY=VALUE; may be repeated: state.backend.type, "+
 		"execution.runtime-mode, restart-strategy.*, execution.checkpointing.*, job.autoscaler.* and scheduler-mode")
-	for _, name := range []string{"detached", "from-savepoint", "replace", "replace-timeout", "allow-non-restored-state", "also"} {
+	for _, name := range append([]string{"detached", "from-savepoint", "replace", "allow-non-restored-state", "also"}, upgradeFlagNames...) {
 		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -42,7 +41,7 @@ type sqlFlags struct {
 	check            []string
 	against, upgrade string
 	allowNonRestored bool
-	upgradeTime      time.Duration
+	upgrading        upgradeFlags
 
 	catalog *remoteCatalog // nil with --local
 

@@ -26,8 +26,8 @@ func init() { keepSQLState = adaptOrRefuse }
 
 // successorOf returns a running job, which may be "" for the one of the same name as next, and the submission of next. It uploads the
 // files of next.
-func successorOf(s *session, running string, next sql.Job) (web.Job, web.Submission, error) {
-	old, err := s.runningJob(cmp.Or(running, next.Name))
+func successorOf(s *session, running string, next sql.Job, how upgradeFlags) (web.Job, web.Submission, error) {
+	old, err := s.replacedJob(cmp.Or(running, next.Name), how)
 	if err != nil {
 		return old, web.Submission{}, err
 	}
@@ -47,7 +47,7 @@ func explainChanges(s *session, running string, next sql.Job) (*plan.Changes, er
 		return nil, usageError{errors.New("the state of a job with the connector of a jar cannot be compared in advance: --upgrade " +
 			"refuses or rolls back a version that cannot restore it")}
 	}
-	old, sub, err := successorOf(s, running, next)
+	old, sub, err := successorOf(s, running, next, upgradeFlags{lastState: true}) // a job that has ended can be compared too
 	if err != nil {
 		return nil, err
 	}
@@ -76,11 +76,11 @@ func adaptOrRefuse(s *session, old web.Job, next *web.Submission) error {
 		return nil
 	}
 	if lost := changes.Lost(); len(lost) > 0 {
-		return fmt.Errorf("job %s keeps running unchanged: state would be dropped: %s: allow that with "+
-			"--allow-non-restored-state", old.ID, listed(lost))
+		return fmt.Errorf("%s: state would be dropped: %s: allow that with "+
+			"--allow-non-restored-state", unchanged(old), listed(lost))
 	}
 	if err := sqlengine.RefuseUnsound(changes); err != nil {
-		return fmt.Errorf("job %s keeps running unchanged: %w, or accept that with --allow-non-restored-state", old.ID, err)
+		return fmt.Errorf("%s: %w, or accept that with --allow-non-restored-state", unchanged(old), err)
 	}
 	return nil
 }
@@ -129,9 +129,8 @@ func (f *sqlFlags) addUpgrade(c *cobra.Command) {
 		"which they resume")
 	fl.BoolVar(&f.allowNonRestored, "allow-non-restored-state", false, "with --upgrade: proceed even if some state is dropped, "+
 		"or does not fit the new query")
-	fl.DurationVar(&f.upgradeTime, "replace-timeout", replaceTime, "with --upgrade: roll back to the old version if the new one "+
-		"completes no checkpoint within this time")
-	dependOn(fl, "upgrade", "allow-non-restored-state", "replace-timeout")
+	f.upgrading.add(fl, "upgrade")
+	dependOn(fl, "upgrade", append([]string{"allow-non-restored-state"}, upgradeFlagNames...)...)
 }
 
 // change does what --check or --upgrade asks for.
@@ -165,14 +164,14 @@ func (f *sqlFlags) change(c *cobra.Command) error {
 			}
 			return s.print(changes, changes.String)
 		}
-		old, next, err := successorOf(s, cmp.Or(f.upgrade, f.against), job)
+		old, next, err := successorOf(s, cmp.Or(f.upgrade, f.against), job, f.upgrading)
 		if err != nil {
 			return err
 		}
 		next.AllowNonRestored = f.allowNonRestored
 		r := web.ChangeRequest{Next: &next}
 		tables.Changes(func(key, old, text string) { r.Objects = append(r.Objects, sqlengine.ChangedObject(key, old, text)) })
-		return s.replaceBy(old, r, f.upgradeTime)
+		return s.replaceBy(old, r, f.upgrading)
 	})
 }
 

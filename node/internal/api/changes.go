@@ -89,7 +89,9 @@ func (a *changes) refusal(err error) error {
 func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest string) (err error) {
 	r := leader.ChangeRequest{
 		Change: metadata.Change{ID: asked.Key, User: submitter(ctx), Request: digest, Directory: asked.Directory},
-		Plan:   leader.ChangePlan{Objects: asked.Objects, Tables: asked.Tables, Rescales: asked.Rescales, RefusesDrops: asked.RefusesDrops},
+		Plan: leader.ChangePlan{
+			Objects: asked.Objects, Tables: asked.Tables, Rescales: asked.Rescales, Resets: asked.Resets, RefusesDrops: asked.RefusesDrops,
+		},
 	}
 	u, known := security.UserOf(ctx)
 	if known {
@@ -143,6 +145,10 @@ func (a *changes) describeJob(ctx context.Context, asked web.ChangeRequest, r *l
 	switch {
 	case asked.Next.FromSavepoint == "":
 		c.Kind, c.Timeout = metadata.ChangeUpgrade, cmp.Or(flow.Time(asked.Timeout), flow.Duration(upgradeTimeout))
+		if asked.Mode != web.UpgradeSavepoint {
+			c.Mode = metadata.UpgradeMode(asked.Mode)
+		}
+		c.NoRollback, r.Plan.FromScratch = asked.NoRollback, c.Mode == metadata.Stateless
 	case j.Ended == 0:
 		return web.Conflictf("job %s has not ended, and an upgrade takes a savepoint of its own: name none", j.ID)
 	case len(asked.Objects) > 0:
@@ -199,7 +205,7 @@ func (a *changes) keepOwner(ctx context.Context, r *leader.ChangeRequest) {
 }
 
 // checkState requires the right to read the state that the new version will get. An upgrade must also be able to restore the
-// latest checkpoint, unless that is unaligned and so fits fewer graphs than the savepoint will. The planner has
+// latest checkpoint, unless that is unaligned and so fits fewer graphs than its savepoint will. The planner has
 // compared the state of tables.
 func (a *changes) checkState(ctx context.Context, next web.Submission, r *leader.ChangeRequest) error {
 	if len(r.Change.Old) == 0 || r.Plan.FromScratch || r.Change.Kind == metadata.ChangeResume {
@@ -215,7 +221,8 @@ func (a *changes) checkState(ctx context.Context, next web.Submission, r *leader
 	if err == nil {
 		err = a.api.Access.AuthorizeRestore(ctx, manifest)
 	}
-	if err != nil || r.Change.Kind != metadata.ChangeUpgrade || len(j.Checkpoints) == 0 || leader.OptionsOf(j).Checkpointing.Unaligned {
+	representative := len(j.Checkpoints) > 0 && !leader.OptionsOf(j).Checkpointing.Unaligned || r.Change.Mode == metadata.LastState
+	if err != nil || r.Change.Kind != metadata.ChangeUpgrade || place == "" || !representative {
 		return err
 	}
 	next.FromSavepoint, next.Parallelism = place, a.runner.ParallelismOf(r)
@@ -276,6 +283,9 @@ func (a *changes) summary(c metadata.Change) web.Change {
 	w := web.Change{
 		ID: c.ID, Step: c.Step, Kind: string(c.Kind), Phase: string(c.Phase), Subject: c.Subject, User: c.User, Origin: string(c.Origin),
 		Version: c.Version, From: c.From, Reason: c.Reason, Warnings: c.Warnings, Began: c.Began, Ended: c.Ended,
+	}
+	if c.Kind == metadata.ChangeUpgrade {
+		w.Mode = cmp.Or(string(c.Mode), web.UpgradeSavepoint)
 	}
 	if len(c.Old) > 0 {
 		w.Old = string(c.Old[0].Job)

@@ -24,8 +24,8 @@ import (
 //   - rollingBack cancels the new version, and restarts the old jobs.
 //   - finishing waits until the leader has loaded and placed the started jobs, and records the outcome.
 //
-// A change of materialized tables skips verifying, unless its job is bounded. computing then waits for the end of that
-// job. In an open change, a non-empty Reason means that the change is to be undone. The zero Action means to wait.
+// An upgrade without rollback skips verifying. So does a change of materialized tables, unless its job is bounded. computing then waits
+// for the end of that job. In an open change, a non-empty Reason means that the change is to be undone. The zero Action means to wait.
 
 const (
 	// stopAttempts is how often a job's master may fail to stop it. One failure may be that of a worker.
@@ -39,6 +39,8 @@ const (
 	// probation is how long a new version with a long checkpoint interval runs before it is asked for a checkpoint. That
 	// checkpoint makes it final, so it first gets some time in which to fail.
 	probation = 10 * time.Second
+	// checkpointPatience is how long a last-state upgrade waits for one more checkpoint, which saves the new version from repeating work.
+	checkpointPatience = 5 * time.Second
 )
 
 // Job is the observed status of one version.
@@ -55,6 +57,8 @@ type Job struct {
 	Outdated bool
 	// Checkpointed says that it has completed a checkpoint of its own, and may have committed output.
 	Checkpointed bool
+	// LastCheckpoint is when the newest of them was completed.
+	LastCheckpoint flow.Time
 	// StoppedAt is the savepoint or checkpoint after which it has read no input; "" if there is none.
 	StoppedAt string
 	// Interval is that of its checkpoints; 0 for none.
@@ -64,6 +68,12 @@ type Job struct {
 }
 
 func (j Job) live() bool { return j.Recorded && !j.Ended }
+
+// mayCheckpointAgain reports whether the job runs, and has checkpoints only from before a time. A job without any is not asked for its
+// first: it may be a bad version that is being replaced, whose output that checkpoint would commit.
+func (j Job) mayCheckpointAgain(since flow.Time) bool {
+	return j.live() && j.State == scheduler.Running && j.Checkpointed && j.LastCheckpoint < since
+}
 
 func (j Job) status() string { return strings.TrimSuffix(j.State.String()+": "+j.Reason, ": ") }
 
@@ -174,9 +184,11 @@ func stopping(c metadata.Change, o Observation) Action {
 	for _, old := range c.Old {
 		j := o.Jobs[old.Job]
 		switch {
-		case c.Kind == metadata.ChangeTables && j.live():
+		case c.Mode == metadata.LastState && j.mayCheckpointAgain(c.Began) && o.Elapsed < checkpointPatience:
+			return Action{Op: Checkpoint, Job: old.Job}
+		case c.Cancels() && j.live():
 			return Action{Op: Cancel, Job: old.Job}
-		case c.Kind == metadata.ChangeTables:
+		case c.Cancels():
 		case j.live() && j.StoppedAt != "":
 			return Action{}
 		case j.live() && j.State < scheduler.Draining && o.Failure.Op == Stop && o.Failure.Refusals >= stopAttempts:
@@ -196,7 +208,7 @@ func stopping(c metadata.Change, o Observation) Action {
 	switch {
 	case c.Reason != "" || o.Failure.outlasts(Start, 1, startPatience):
 		return rollBack(c, o.Failure.Cause)
-	case c.Kind == metadata.ChangeTables && !c.Bounded:
+	case c.Kind == metadata.ChangeTables && !c.Bounded, c.NoRollback:
 		return Action{Op: Start, To: step(c, metadata.PhaseFinishing), Commits: true}
 	}
 	return Action{Op: Start, To: step(c, metadata.PhaseVerifying)}
@@ -290,7 +302,7 @@ func finishing(c metadata.Change, o Observation) Action {
 	}
 	switch j := o.Jobs[last]; {
 	case j.State == scheduler.Failed && c.Kind != metadata.ChangeTables: // tables have a status of their own, and may be detached
-		if j.Checkpointed || last == c.Again {
+		if j.Checkpointed || last == c.Again || last == c.Next && c.NoRollback {
 			c.From = "" // nobody may resume from there
 		}
 		return end(c, o, metadata.PhaseFailed, strings.TrimPrefix(fmt.Sprintf("%s; job %s is %s", c.Reason, last, j.status()), "; "))

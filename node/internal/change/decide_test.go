@@ -56,3 +56,26 @@ func TestDecide(t *testing.T) {
 		}
 	}
 }
+
+func TestLastStateAsksForOneMoreCheckpoint(t *testing.T) {
+	c := metadata.Change{
+		Kind: metadata.ChangeUpgrade, Mode: metadata.LastState, Phase: metadata.PhaseStopping, Old: []metadata.Replaced{{Job: "a"}}, Began: 100,
+	}
+	for name, x := range map[string]struct {
+		state   scheduler.State
+		last    flow.Time
+		elapsed time.Duration
+		op      Op
+	}{
+		"an earlier checkpoint": {scheduler.Running, 99, 0, Checkpoint},
+		"a fresh one":           {scheduler.Running, 101, 0, Cancel},
+		"a slow one":            {scheduler.Running, 99, checkpointPatience, Cancel},
+		"none so far":           {scheduler.Running, 0, 0, Cancel},
+		"a failing job":         {scheduler.Restarting, 99, 0, Cancel},
+	} {
+		old := Job{Recorded: true, State: x.state, Checkpointed: x.last > 0, LastCheckpoint: x.last}
+		if a := Decide(c, Observation{Jobs: map[flow.JobID]Job{"a": old}, Elapsed: x.elapsed}); a.Op != x.op {
+			t.Errorf("%s: action %d, want %d", name, a.Op, x.op)
+		}
+	}
+}

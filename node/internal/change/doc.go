@@ -6,7 +6,8 @@
 // Invariants, which simulation_test.go checks:
 //
 //	I1  A version starts only when all others have ended.
-//	I2  A version resumes from the newest checkpoint of all versions, so no committed output is repeated.
+//	I2  A version resumes from the newest checkpoint of all versions, so no committed output is repeated. The exception is the
+//	    new version of a stateless upgrade.
 //	I3  A change ends, and one version then runs, unless the job has ended for another reason or no version can start.
 //	    A bounded version has finished by then.
 //	I4  The catalog changes in the same command that makes a version final.

@@ -21,6 +21,10 @@ func (w *world) request() {
 		ID: name, Step: 1, Kind: w.kind, Phase: metadata.PhaseStopping, Next: flow.JobID(name), Again: flow.JobID(name + "-again"),
 		Timeout: 20_000, Slots: 1, Bounded: w.bounded,
 	}}
+	if w.kind == metadata.ChangeUpgrade {
+		first.Change.Mode = []metadata.UpgradeMode{metadata.FromSavepoint, metadata.LastState, metadata.Stateless}[max(0, w.rand.IntN(4)-1)]
+		first.Change.NoRollback, first.Change.Began = w.rand.IntN(4) == 0, flow.Duration(w.now)
+	}
 	w.replace(first, old, tableKey)
 	if w.kind == metadata.ChangeTables && !w.bounded && w.store.Object(sideKey) != "" && w.chance(0.3) {
 		w.replace(first, w.side(), sideKey)

@@ -114,7 +114,7 @@ func (w *world) compute(j *modelJob) {
 
 func (w *world) checkpoint(j *modelJob) {
 	w.check(j.position == w.committed, "I2: %s commits number %d after %d", j.id, j.position+1, w.committed)
-	j.position, w.committed, j.Checkpointed = j.position+1, w.committed+1, true
+	j.position, w.committed, j.Checkpointed, j.LastCheckpoint = j.position+1, w.committed+1, true, flow.Duration(w.now)
 }
 
 // interrupt is the loss of a worker or of the leader. A request to stop is forgotten.

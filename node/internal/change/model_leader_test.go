@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/weirstream/weir/cluster/metadata"
@@ -104,6 +105,9 @@ func (w *world) propose(a Action) {
 	switch {
 	case a.Op == Start:
 		subject.version = a.To.ID
+		if a.To.Mode == metadata.LastState {
+			c.Change.From = strconv.Itoa(subject.position)
+		}
 	case a.Op == Restart && subject.version == sideKey:
 		c.Write = []metadata.Setting{{Key: sideKey, Value: w.entry(subject)}}
 	case a.Op == Restart && w.kind == metadata.ChangeTables:

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -164,6 +165,10 @@ func TestSimulation(t *testing.T) {
 			if c.Bounded {
 				kind = "bounded"
 			}
+			kind = cmp.Or(string(c.Mode), kind)
+			if c.NoRollback {
+				kind = "final"
+			}
 			outcomes[fmt.Sprintf("%s of %d: %s after %d starts", kind, len(c.Old), c.Phase, len(c.Started))]++
 		}
 	}
@@ -172,6 +177,9 @@ func TestSimulation(t *testing.T) {
 		"upgrade of 1: done after 1 starts", "upgrade of 1: done after 2 starts", "upgrade of 1: rolled-back after 0 starts",
 		"upgrade of 1: rolled-back after 1 starts", "upgrade of 1: rolled-back after 2 starts", "upgrade of 1: failed after 0 starts",
 		"upgrade of 1: failed after 1 starts", "upgrade of 1: failed after 2 starts",
+		"last-state of 1: done after 1 starts", "last-state of 1: done after 2 starts", "last-state of 1: rolled-back after 2 starts",
+		"stateless of 1: done after 1 starts", "stateless of 1: rolled-back after 2 starts",
+		"final of 1: done after 1 starts", "final of 1: rolled-back after 1 starts", "final of 1: failed after 1 starts",
 		"resume of 1: done after 1 starts", "resume of 1: failed after 1 starts",
 		"tables of 1: done after 1 starts", "tables of 1: rolled-back after 1 starts",
 		"tables of 2: done after 1 starts", "tables of 2: rolled-back after 2 starts",

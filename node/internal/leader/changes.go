@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/metadata"
@@ -59,7 +60,8 @@ func NewChanges(d *Dispatcher) *Changes {
 
 // ChangeRequest is a change whose user has the rights for it.
 type ChangeRequest struct {
-	// Change has its ID, Kind, Subject, User, Request, Timeout, Directory, the ids in Old, and the Claims beside its objects.
+	// Change has its ID, Kind, Mode, NoRollback, Subject, User, Request, Timeout, Directory, the ids in Old, and the Claims beside its
+	// objects.
 	Change metadata.Change
 	Plan   ChangePlan
 	// Next is nil if no job takes the place of the old ones.
@@ -161,6 +163,9 @@ func (c *Changes) newRecord(r *ChangeRequest) metadata.Change {
 			x.Programs = append(append(x.Programs, j.Program), OptionsOf(j).Files...)
 		}
 	}
+	if x.Mode == metadata.LastState && x.Old[0].Restart == "" { // the old version has ended, so there is nothing to return to
+		x.NoRollback = true
+	}
 	s := r.Next
 	if s == nil {
 		return x
@@ -212,7 +217,7 @@ func (c *Changes) checkCurrent(first *metadata.PutChange, p *ChangePlan) error {
 		return web.Conflictf("another change of %s is %s: wait for it, or see node changes", other.Subject, other.Phase)
 	}
 	if first.Change.Kind == metadata.ChangeUpgrade {
-		if err := c.checkStoppable(first.Change.Old[0].Job); err != nil {
+		if err := c.checkStoppable(&first.Change); err != nil {
 			return err
 		}
 	}
@@ -263,14 +268,25 @@ func (c *Changes) storedDigest(o web.ChangedObject) (string, error) {
 	return metadata.Digest(stored), nil
 }
 
-// checkStoppable refuses a job that has no master to take a savepoint.
-func (c *Changes) checkStoppable(id flow.JobID) error {
+// checkStoppable refuses a job that cannot leave the state that an upgrade needs.
+func (c *Changes) checkStoppable(x *metadata.Change) error {
+	id, mode := x.Old[0].Job, x.Mode
 	j, err := c.meta.FindLive(string(id))
-	status := c.env.Jobs.Status(id)
-	if err == nil && (c.recovery.waits(id) || status.FirstAttempt == 0 && status.Reason != "") {
-		return web.Conflictf("job %s cannot take a savepoint now: try again when it runs, or cancel it: %s", id, cmp.Or(status.Reason, j.Reason))
+	status, checkpoints := c.env.Jobs.Status(id), OptionsOf(j).Checkpointing
+	switch {
+	case mode == metadata.LastState && checkpoints.OnCancel == checkpoint.DeleteOnCancel && (j.Ended == 0 || j.State == scheduler.Cancelled.String()):
+		return web.Conflictf("job %s deletes its checkpoints when it is cancelled: upgrade it with a savepoint", id)
+	case mode == metadata.LastState && j.Ended != 0:
+		return c.checkNotContinued(x)
+	case err != nil:
+		return err
+	case mode == metadata.FromSavepoint && (c.recovery.waits(id) || status.FirstAttempt == 0 && status.Reason != ""): // it has no master
+		return web.Conflictf("job %s cannot take a savepoint now: try again when it runs, or upgrade it with --last-state: %s", id,
+			cmp.Or(status.Reason, j.Reason))
+	case mode == metadata.LastState && checkpoints.Interval == 0 && status.State == scheduler.Running:
+		return web.Conflictf("job %s takes no periodic checkpoints: upgrade it with a savepoint", id)
 	}
-	return err
+	return nil
 }
 
 // checkVersion builds the job record of the new version as a trial, so that an invalid version is refused before the

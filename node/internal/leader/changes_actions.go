@@ -118,6 +118,9 @@ func (r *changeRun) start(s *pendingStep) error {
 	if err == nil && c.Kind == metadata.ChangeTables && p.Next != nil && !p.FromScratch && len(c.Old) > 0 {
 		c.From, err = r.resumePoint(c.Old[0].Job, p)
 	}
+	if err == nil && c.Mode == metadata.LastState {
+		c.From, err = r.lastState(c, c.Old[0].Job)
+	}
 	if err == nil && c.Bounded {
 		err = r.Tables().CheckWriters(r.Ctx, p)
 	}
@@ -170,9 +173,9 @@ func (r *changeRun) takeOverFiles(c *metadata.Change, next *Submission) {
 func (r *changeRun) restart(s *pendingStep, id flow.JobID) error {
 	j, _ := r.meta.Records.Job(id) // the change keeps its record
 	v, err := r.meta.recordedVersion(j)
-	from := stoppedAt(j)
-	if err == nil && (from == "" || s.Change.Kind == metadata.ChangeTables) {
-		from, err = r.lastCheckpoint(id)
+	var from string
+	if err == nil {
+		from, err = r.lastState(&s.Change, id)
 	}
 	if err == nil {
 		err = r.add(s, v.submission(restartKey(&s.Change, id), from, &predecessor{Job: j, options: OptionsOf(j), restarted: true}))
@@ -197,6 +200,15 @@ func (r *changeRun) resumePoint(old flow.JobID, p *ChangePlan) (string, error) {
 		err = fromStore(JobDir(old), err)
 	}
 	return place, err
+}
+
+// lastState returns the savepoint or checkpoint with which a job of c has ended; "" if it has no state.
+func (r *changeRun) lastState(c *metadata.Change, id flow.JobID) (string, error) {
+	j, _ := r.meta.Records.Job(id) // the change keeps its record
+	if from := stoppedAt(j); from != "" && c.Kind != metadata.ChangeTables {
+		return from, nil
+	}
+	return r.lastCheckpoint(id)
 }
 
 func (r *changeRun) lastCheckpoint(id flow.JobID) (string, error) {

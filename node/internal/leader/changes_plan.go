@@ -29,6 +29,7 @@ type ChangePlan struct {
 	Objects      []web.ChangedObject `json:"objects,omitempty"`
 	Tables       string              `json:"tables,omitempty"`
 	Rescales     bool                `json:"rescales,omitempty"`
+	Resets       bool                `json:"resets,omitempty"`
 	RefusesDrops bool                `json:"refuses-drops,omitempty"`
 
 	// Decoded is for the TableChanger, and planned is Submission.planned. With them, the leader that has checked a statement does not

@@ -202,6 +202,9 @@ func (r *changeRun) observeJob(j metadata.Job) change.Job {
 		Interval: time.Duration(OptionsOf(j).Checkpointing.Interval) * time.Millisecond,
 		Placed:   status.State == scheduler.Deploying || status.State == scheduler.Running || slots.Held+slots.Waiting > 0,
 	}
+	if seen.Checkpointed {
+		seen.LastCheckpoint = j.Checkpoints[len(j.Checkpoints)-1].Completed
+	}
 	for _, s := range []scheduler.State{scheduler.Finished, scheduler.Stopped, scheduler.Cancelled, scheduler.Failed} {
 		if j.State == s.String() {
 			seen.State, seen.Reason = s, j.Reason

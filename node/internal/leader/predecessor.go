@@ -25,7 +25,9 @@ type predecessor struct {
 	rescales, keepsParallelism bool
 	// restarted says that the new job is the same version.
 	restarted bool
-	warnings  []string
+	// resets says that only the history carries over.
+	resets   bool
+	warnings []string
 }
 
 // predecessorOf is nil if the change has no old job, or the cluster has forgotten it.
@@ -39,7 +41,7 @@ func (c *Changes) predecessorOf(x *metadata.Change, p *ChangePlan) *predecessor 
 	}
 	return &predecessor{
 		Job: j, options: OptionsOf(j), rescales: p.Rescales, keepsParallelism: x.Kind == metadata.ChangeTables && !p.Rescales,
-		restarted: x.Kind == metadata.ChangeResume,
+		restarted: x.Kind == metadata.ChangeResume, resets: p.Resets,
 	}
 }
 
@@ -50,7 +52,7 @@ func (c *Changes) ParallelismOf(r *ChangeRequest) int {
 
 // parallelism returns the parallelism of the new job. asked is the value in its submission, or 0 for none.
 func (p *predecessor) parallelism(asked int) int {
-	if p == nil {
+	if p == nil || p.resets {
 		return asked
 	}
 	// An earlier release has recorded only that the job was rescaled.
@@ -79,7 +81,7 @@ func (o *JobOptions) askedSettings() map[string]string {
 // settings merges the submitted settings of a new job with the changes that were made while its predecessor ran. replaced has the
 // originally submitted values of the inherited settings, and becomes JobOptions.AskedSettings.
 func (p *predecessor) settings(asked map[string]string) (all, replaced map[string]string) {
-	if p == nil || len(p.options.askedSettings()) == 0 {
+	if p == nil || p.resets || len(p.options.askedSettings()) == 0 {
 		return asked, map[string]string{}
 	}
 	live := map[string]string{}
@@ -107,6 +109,9 @@ func (p *predecessor) bequeath(o *JobOptions, s *Submission, graph *jobgraph.Job
 	o.Origin, o.Version = cmp.Or(p.options.Origin, p.ID), max(p.options.Version, 1)
 	if !p.restarted {
 		o.Version++
+	}
+	if p.resets {
+		return
 	}
 	o.AskedParallelism = cmp.Or(s.Parallelism, p.options.AskedParallelism)
 	var uids []string

@@ -1,0 +1,98 @@
+package node
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
+)
+
+func TestLastStateUpgradeSurvivesKills(t *testing.T) {
+	testUpgradeKills(t, 4, 2, metadata.PhaseDone, "2", "--last-state")
+}
+
+// A row makes the job fail, so it takes no savepoint. The corrected query continues with that row.
+func TestLastStateRepairsAFailedJob(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r, out := newChangeRig(t, 1), t.TempDir()
+		script := func(condition string) string {
+			return strings.Replace(copyScript(out, 1), "copied TABLE feed", "copied SELECT * FROM feed WHERE "+condition, 1)
+		}
+		r.cli(0, "", "sql", "-e", script("MOD(1, 3 - n) < 9"))
+		r.advances(copiedOnce)
+		old, _ := r.settled()
+		r.addRow()
+		r.last().await("the job has failed", func() bool { return r.last().state(string(old.ID)) == "FAILED" })
+		r.cli(3, "add --last-state", "sql", "-e", script("n > 0"), "--upgrade", "copy")
+		r.cli(1, "stays FAILED: state would be", "sql", "-e", strings.Replace(script("n > 0"), "COUNT(*)", "SUM(1)", 1), "--upgrade", "copy", "--last-state")
+		r.cli(0, "has ended; checkpoint", "sql", "-e", script("n > 0"), "--upgrade", "copy", "--last-state")
+		r.cli(1, "two versions would repeat", "sql", "-e", script("n > 0"), "--upgrade", string(old.ID), "--last-state")
+		r.advances(copiedOnce)
+		if j, _ := r.settled(); leader.OptionsOf(j).Origin != old.ID {
+			t.Errorf("the job does not continue %s: %s", old.ID, j.Options)
+		}
+	})
+}
+
+func TestUpgradeFollowsAMovedInput(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r, dir := newChangeRig(t, 1), t.TempDir()
+		script := func(path string) string {
+			return `SET 'pipeline.name' = 'moved'; CREATE TABLE nowhere (n INT) WITH ('connector' = 'blackhole'); CREATE TABLE input (n INT) WITH
+				('connector' = 'filesystem', 'format' = 'csv', 'source.monitor-interval' = '1 s', 'path' = '` + path + `'); INSERT INTO nowhere TABLE input`
+		}
+		r.cli(0, "", "sql", "-e", script(dir))
+		r.settled()
+		if err := os.Remove(dir); err != nil {
+			t.Fatal(err)
+		}
+		r.cli(0, "it has another 'path'", "sql", "-e", script(t.TempDir()), "--upgrade", "moved")
+	})
+}
+
+func TestLastStateNeedsCheckpointsThatStay(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		script := "SET 'execution.checkpointing.externalized-checkpoint-retention' = 'DELETE_ON_CANCELLATION'; " + copyScript(t.TempDir(), 1)
+		r.cli(0, "", "sql", "-e", script)
+		r.settled()
+		r.cli(1, "deletes its checkpoints when it is cancelled", "sql", "-e", script, "--upgrade", "copy", "--last-state")
+	})
+}
+
+// The Kubernetes operator sends such requests.
+func TestStatelessUpgradeWithoutRollback(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=3")
+		r.startCopy()
+		r.advances(copiedOnce)
+		r.cli(0, "", "rescale", "copy", "--operator", "GroupAggregate=3")
+		r.cli(0, "", "config", "set", "--job", "copy", "execution.checkpointing.interval=1h")
+		old, _ := r.settled()
+		c := newClient(t, r.last().url())
+		was, err := c.Job(t.Context(), string(old.ID))
+		if err != nil {
+			t.Fatal(err)
+		}
+		next := web.Submission{Program: was.Config.Program, Params: was.Config.Params, Parallelism: 1}
+		request := web.ChangeRequest{Key: client.NewKey(), Job: was.ID, Next: &next, Mode: "fresh", NoRollback: true, Resets: true}
+		if _, err := c.BeginChange(t.Context(), request); !strings.Contains(fmt.Sprint(err), "it must be savepoint") {
+			t.Fatal(err)
+		}
+		request.Mode = web.UpgradeStateless
+		if _, err := c.BeginChange(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+		j, change := r.settled()
+		o := leader.OptionsOf(j)
+		if change.Step != 3 || j.Restore != "" || o.Version != 2 || !o.Scaling.IsZero() || o.Checkpointing.Interval == 3_600_000 {
+			t.Errorf("after %d steps, the job has started from %q with %s", change.Step, j.Restore, j.Options)
+		}
+	})
+}
