@@ -249,6 +249,7 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		"SELECT count(*) FROM (SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY u) AS m FROM %s GROUP BY id) g WHERE m >= 'medium'",
 		"SELECT max(x) FROM %s, unnest(array_remove(moods, 'medium')) m (x)",
 		"SELECT min(ip::text) FROM %s", count + "WHERE ip::text = '10.0.0.9/32'", "SELECT ip::varchar FROM %s GROUP BY ip ORDER BY 1 LIMIT 1",
+		"SELECT DISTINCT span FROM %s", "SELECT count(DISTINCT span) FROM %s", "SELECT sum(span) FROM %s WHERE span > '23 hours'",
 		"SELECT span FROM %s GROUP BY id ORDER BY id LIMIT 1", "SELECT span FROM %s GROUP BY id, span ORDER BY id LIMIT 1",
 	}
 	refused := []string{
@@ -256,10 +257,9 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		"SELECT greatest(u, 'medium') FROM %s", count + "WHERE mail LIKE 'a_n'", count + "GROUP BY ROLLUP (mail)",
 		count + "WHERE 'ANN' IN (SELECT mail FROM %[1]s)", count + "WHERE 'a' = ANY (tags)", count + "WHERE mail = 'ANN'::text",
 		count + "WHERE coalesce(mail, u::text) = 'ANN'", count + "a JOIN %[1]s b ON a.tags = b.tags", "SELECT max(u) OVER () FROM %s",
-		"SELECT DISTINCT span FROM %s", "SELECT count(DISTINCT span) FROM %s", "SELECT span FROM %[1]s INTERSECT SELECT span FROM %[1]s",
 		count + "WHERE ip = '10.0.0.9/32'", "SELECT lower(r) FROM %s",
 		"SELECT u FROM %s WHERE id = '0F8FAD5B-D9CB-469F-A165-70867728950E'", "SELECT bits::int FROM %s",
-		"SELECT max(moods[1]) FROM %s", "SELECT span FROM %s GROUP BY u, span",
+		"SELECT max(moods[1]) FROM %s",
 	}
 	for _, table := range []string{"shop.public.t", "t"} {
 		for _, query := range accepted {

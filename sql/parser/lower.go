@@ -224,7 +224,7 @@ func (l *lowering) window(o *ast.Over) {
 	l.all(o.PartitionBy)
 	l.order(o.OrderBy)
 	if f := o.Frame; f != nil {
-		f.Start.Offset, f.End.Offset = l.expr(f.Start.Offset), l.expr(f.End.Offset)
+		f.Start.Offset, f.End.Offset = l.expr(l.count(f.Start.Offset)), l.expr(l.count(f.End.Offset))
 	}
 }
 
@@ -402,13 +402,31 @@ func (l *lowering) compared(x ast.Expr) ast.Expr {
 		return &ast.Literal{At: c.At, Kind: ast.String, Text: pgtext.UUID(s.Text)}
 	}
 	p, ok := c.Args[0].(*ast.Parameter)
-	if !ok || c.To.Mark() != "" || c.To.Interval == ast.UUID {
+	if !ok || c.To.Mark() != "" || c.To.Interval == ast.UUID || len(c.Args) > 1 {
 		return l.expr(x)
 	}
+	l.slotOf(p).Type = types.Of(c.To.Kind)
+	return &ast.Cast{At: c.At, X: p, To: types.Of(c.To.Kind)}
+}
+
+func (l *lowering) slotOf(p *ast.Parameter) *Slot {
 	slots := l.template.Slots
 	i, _ := slices.BinarySearchFunc(slots, p.End, func(s Slot, end ast.Pos) int { return int(s.End - end) }) // it is there
-	slots[i].Type = types.Of(c.To.Kind)
-	return &ast.Cast{At: c.At, X: p, To: slots[i].Type}
+	return &slots[i]
+}
+
+// count replaces a parameter by 1 where the planner needs a constant integer. The statement that runs has the parameter's value.
+func (l *lowering) count(x ast.Expr) ast.Expr {
+	operand := x
+	if c, ok := x.(*ast.Operation); ok && c.Name == "CAST" && c.To.IsWhole() {
+		operand = c.Args[0]
+	}
+	p, ok := operand.(*ast.Parameter)
+	if !ok {
+		return x
+	}
+	l.slotOf(p).Type = types.Of(types.Int)
+	return &ast.Literal{At: p.At, Kind: ast.Number, Text: "1"}
 }
 
 func (l *lowering) expr(x ast.Expr) ast.Expr {

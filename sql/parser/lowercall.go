@@ -14,6 +14,8 @@ const maxRepeats = 6
 var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif array_agg lag lead " +
 	"percentile_cont percentile_disc mode array json_agg jsonb_agg json_object_agg jsonb_object_agg")
 
+var unsupportedAggregates = set("any_value bit_and bit_or bit_xor corr covar_pop covar_samp range_agg range_intersect_agg")
+
 // arraysOfSets has for a set-returning function the operation that returns its rows as an array.
 var arraysOfSets = map[string]string{
 	"generate_series": "SERIES", "generate_subscripts": "SUBSCRIPTS", "regexp_split_to_table": "regexp_split_to_array",
@@ -43,7 +45,13 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 			return l.arrayOfQuery(c, sub.Query)
 		}
 	}
+	if unsupportedAggregates[name] || strings.HasPrefix(name, "regr_") { // the binder would complain that the arguments are not grouped
+		refuseInDialect(c, "the aggregate "+name)
+	}
 	for i, a := range c.Args {
+		if name == "ntile" || i == 1 && (name == "lag" || name == "lead") {
+			a = l.count(a)
+		}
 		unit, ok := a.(*ast.Symbol)
 		switch {
 		case ok && name == "extract":

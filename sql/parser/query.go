@@ -61,6 +61,8 @@ func (p *parser) queryFrom(start ast.Pos, with []ast.CTE, first ast.Body) *ast.Q
 			} else {
 				p.expect("ONLY")
 			}
+		case p.dialect != nil && t.isWord("FOR") && p.ahead(1).isWord("UPDATE", "SHARE", "NO", "KEY"):
+			p.fail(t, "FOR UPDATE and FOR SHARE are not supported: queries read snapshots, and lock no rows")
 		default:
 			q.At = p.at(start)
 			return q
@@ -91,6 +93,9 @@ func (p *parser) cte(recursive bool) ast.CTE {
 		c.Columns = p.names("a column's")
 	}
 	p.expect("AS")
+	if p.dialect != nil && !p.accept("MATERIALIZED") { // it is advice for PostgreSQL's optimizer
+		p.accept("NOT", "MATERIALIZED")
+	}
 	around := p.recursive
 	if recursive {
 		p.recursive = append(around, c.Name)

@@ -12,9 +12,17 @@ TID TIMETZ TSQUERY TSRANGE TSTZRANGE TSVECTOR UNKNOWN VARBIT XID XML`)
 
 // namesSourceType reports whether x is a constant, and the type that follows may be one that a source database defines.
 func (p *parser) namesSourceType(x ast.Expr) bool {
-	constant, isLiteral := x.(*ast.Literal)
+	constant := false
+	switch x := x.(type) {
+	case *ast.Literal:
+		constant = x.Kind == ast.String || x.Kind == ast.Null
+	case *ast.Parameter:
+		constant = true
+	case *ast.Operation:
+		constant = x.Name == "FLINK" // the value of a parameter
+	}
 	_, known := dialectTypes[p.peek().upper]
-	return isLiteral && (constant.Kind == ast.String || constant.Kind == ast.Null) && !known && !builtInTypes[p.peek().upper]
+	return constant && !known && !builtInTypes[p.peek().upper]
 }
 
 // sourceCast reads such a type. It returns a cast to text, with the name as a second argument for the binder to look up.

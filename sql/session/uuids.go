@@ -11,8 +11,12 @@ import (
 
 // resultType is the type of a result's column. source may be nil.
 func (s *Session) resultType(t types.Type, source *plan.SourceType) types.Type {
-	if s.config.MarksUUIDs && t.Kind == types.Varchar && source != nil && source.Class == plan.UUIDClass && !source.Declared {
+	switch {
+	case !s.config.MarksUUIDs || source == nil || source.Class != plan.UUIDClass || source.Declared:
+	case t.Kind == types.Varchar:
 		t.Interval = ast.UUID
+	case t.Kind == types.Array:
+		t.Elem = new(s.resultType(*t.Elem, source))
 	}
 	return t
 }

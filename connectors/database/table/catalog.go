@@ -140,7 +140,13 @@ func (c *sourceCatalog) Table(schema, name string) (string, error) {
 	t := plan.Tables[0]
 	var parts, key []string
 	for _, column := range t.Columns {
-		parts = append(parts, sqltext.Identifier(column.Name)+" "+c.typeText(column.Type)) // a migration may drop NOT NULL
+		text := c.typeText(column.Type) // a migration may drop NOT NULL
+		if !c.mysql && isInterval(column.Type) {
+			if text, err = c.intervalType(); err != nil {
+				return "", err
+			}
+		}
+		parts = append(parts, sqltext.Identifier(column.Name)+" "+text)
 	}
 	for _, at := range t.Key {
 		key = append(key, sqltext.Identifier(t.Columns[at].Name))
@@ -162,6 +168,20 @@ func (c *sourceCatalog) Options(schema, name string) string {
 		list = append(list, sqltext.Literal(key)+" = "+sqltext.Literal(options[key]))
 	}
 	return "WITH (" + strings.Join(list, ", ") + ")"
+}
+
+// isInterval reports whether a type of PostgreSQL is an interval, with any fields and precision.
+func isInterval(own string) bool { return intervalName.MatchString(own) }
+
+var intervalName = regexp.MustCompile(`^interval\b[a-z0-9() ]*$`)
+
+// intervalType is the type of an interval in a declaration. PostgreSQL's dialect can read only the server's default style.
+func (c *sourceCatalog) intervalType() (string, error) {
+	style, err := c.names("SELECT current_setting('IntervalStyle')", "")
+	if slices.Contains(style, "postgres") {
+		return types.PostgresInterval, nil
+	}
+	return "STRING", err
 }
 
 // typeText is the type of a column in a declaration.

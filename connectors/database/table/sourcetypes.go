@@ -85,7 +85,8 @@ func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.Co
 	t *plan.SourceType, err error) {
 	labels, equality, locale := row[2], row[3], row[4]
 	t = &plan.SourceType{Name: row[1].String, Class: p.classOf(row[1].String, labels.Valid)}
-	t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != ""
+	t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != "" ||
+		t.Name == "interval" && c.Type.Mark() == types.PostgresInterval
 	if locale.Valid && !byteOrder.MatchString(locale.String) {
 		t.Locale = p.tableName().Name + "." + c.Name + " by the collation " + locale.String
 	}

@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -217,6 +219,11 @@ func TestDialectTakesParameters(t *testing.T) {
 		{"SELECT ($1::jsonb -> $2 @> $3 AND '1'::jsonb = $4)::text", "true", []any{`{"a":[1]}`, "a", "1", "1.0"}},
 		{"SELECT count(*) FROM t WHERE x::char(5) = $1 AND x::char(5) = ANY($2)", "1", []any{"Ann ", []string{"Ann", "b"}}},
 		{"SELECT sum(id) FROM t WHERE (i, x) > ($1, $2) OR (id, d) IN (($3::int, $4))", "7", []any{7, "Ann", 2, "2024-02-29"}},
+		{"SELECT (max(ts) - $1::interval)::text FROM t", "2026-12-19 11:00:00", []any{25 * time.Hour}},
+		{"SELECT concat(lag(id, $1) OVER w, ntile($2::int) OVER w, sum(id) OVER (w ROWS $1 PRECEDING)) FROM t WINDOW w AS (ORDER BY id) " +
+			"ORDER BY id DESC", "3412", []any{2, 4}},
+		{"SELECT coalesce(NULL::jsonb, $1)::text", `{"a": 2, "b": 1}`, []any{`{"b":1,"a":2}`}},
+		{"SELECT count(*) FROM t WHERE ARRAY[x] @> $1::varchar(3)[]", "1", []any{[]string{"Anna"}}},
 		{"SELECT avg(i) FROM t", "-1.5000000000000000", nil},
 		{"SELECT count(DISTINCT now()) FROM t WHERE now() >= current_date", "1", nil},
 	} {
@@ -229,6 +236,11 @@ func TestDialectTakesParameters(t *testing.T) {
 	if err := c.QueryRow(t.Context(), "SELECT ARRAY[$1, NULL], '{}'::text[]", "a").Scan(&some, &none); err != nil ||
 		fmt.Sprint(some, none) != "[{a true} { false}] []" {
 		t.Errorf("the arrays are %v and %v, %v", some, none, err)
+	}
+	r := c.PgConn().ExecParams(t.Context(), "SELECT date '2027-01-03' - $1", [][]byte{[]byte("-1 day 23:00:00")}, []uint32{pgtype.IntervalOID},
+		nil, nil).Read()
+	if r.Err != nil || string(r.Rows[0][0]) != "2027-01-03 01:00:00" {
+		t.Errorf("a parameter that is declared as an interval gives %s, %v", r.Rows, r.Err)
 	}
 	var span pgtype.Interval
 	if err := c.QueryRow(t.Context(), "SELECT interval '1 year -2 days 3s'").Scan(&span); err != nil ||
@@ -269,17 +281,28 @@ func TestAViewKeepsItsOrder(t *testing.T) {
 	)
 }
 
+// Drivers raise a data error for the class 22.
+func TestErrorsOfRowsHaveTheirSQLState(t *testing.T) {
+	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
+	for value, want := range map[string]string{"1 / i": "22012", "x::int": "22P02", "i * 2000000000": "22000"} {
+		_, err := answer(t, c, "SELECT "+value+" FROM t", true)
+		if e, ok := errors.AsType[*pgconn.PgError](err); !ok || e.Code != want {
+			t.Errorf("%s: got %v, want %s", value, err, want)
+		}
+	}
+}
+
 func TestDialectRefusesByName(t *testing.T) {
 	c := connectAndRun(t, serveLocally(t)+"postgres", dialectTable)
 	for query, want := range map[string]string{
 		"SELECT date_format(ts, 'yyyy') FROM t":                "function date_format(timestamp, unknown)",
 		"SELECT xmlelement(name a)":                            "XML",
 		"SELECT x -> 'a' FROM t":                               "cast the string to jsonb",
-		"SELECT to_jsonb(n) FROM t GROUP BY 1":                 "GROUP BY is not supported for",
-		"SELECT DISTINCT to_jsonb(n) FROM t":                   "DISTINCT is not supported for",
-		"SELECT count(DISTINCT to_jsonb(n)) FROM t":            "DISTINCT is not supported for",
-		"SELECT DISTINCT ON (to_jsonb(n)) i FROM t":            "DISTINCT ON is not supported for",
-		"SELECT to_jsonb(1) UNION SELECT to_jsonb(1.0)":        "UNION is not supported for",
+		"SELECT to_jsonb(n) FROM t GROUP BY ROLLUP (1)":        "GROUP BY is not supported for",
+		"SELECT DISTINCT to_json(n) FROM t":                    "DISTINCT is not supported for",
+		"SELECT count(DISTINCT to_json(n)) FROM t":             "DISTINCT is not supported for",
+		"SELECT DISTINCT ON (to_json(n)) i FROM t":             "DISTINCT ON is not supported for",
+		"SELECT to_jsonb(1) EXCEPT SELECT to_jsonb(1.0)":       "EXCEPT is not supported for",
 		"SELECT to_jsonb(i) IN (SELECT '7.0'::jsonb) FROM t":   "subquery is not supported for",
 		"SELECT to_char(1, 'RN')":                              "to_char of a number",
 		"SELECT ARRAY[ARRAY[i]] FROM t":                        "an array of ARRAY",
@@ -292,8 +315,8 @@ func TestDialectRefusesByName(t *testing.T) {
 		"SELECT ARRAY[i] < ARRAY[i] FROM t":                    "comparing values",
 		"SELECT regexp_match(x, '(a|ab)(c|bcd)') FROM t":       "alternatives",
 		"SELECT regexp_replace(x, 'n*', '', 'g') FROM t":       "empty string",
-		"SELECT count(*) FROM t GROUP BY ts - d":               "values of type interval",
-		"SELECT max(ts - d) FROM t":                            "max(interval)",
+		"SELECT sum(DISTINCT ts - d) FROM t":                   "values of type interval",
+		"SELECT max(ts - d) OVER () FROM t":                    "max(interval)",
 		"SELECT array_agg(ts - d) FROM t":                      "an array of interval",
 		"SELECT x OPERATOR(ext.<@) x FROM t":                   "only for comparisons",
 		"SELECT round(sum(n / 3) / 7, 22) FROM t":              "digits of this quotient",
@@ -302,6 +325,8 @@ func TestDialectRefusesByName(t *testing.T) {
 		"SELECT '\u2003' ~ '\\s'":                              "white space outside ASCII",
 		"SELECT ln(n) FROM t":                                  "ln of a numeric",
 		"SELECT nth_value(i, 2) OVER () FROM t":                "nth_value",
+		"SELECT i FROM t FOR UPDATE":                           "lock no rows",
+		"SELECT o, bit_or(i) FROM t GROUP BY o":                "the aggregate bit_or",
 		"SELECT x::xml FROM t":                                 "xml",
 		`SELECT x ~ '\yA' FROM t`:                              `\y in a regular expression`,
 		"SELECT ts AT TIME ZONE '+02' FROM t":                  `time zone "+02"`,

@@ -32,16 +32,21 @@ var parameterKinds = map[uint32]types.Kind{
 	pgtype.JSONBOID: types.Varchar,
 }
 
+// markedParameters are the types that a client may declare in PostgreSQL's dialect, in addition to parameterKinds or in their place.
+var markedParameters = map[uint32]string{pgtype.IntervalOID: types.PostgresInterval, pgtype.JSONBOID: types.PostgresJSONB}
+
 // parameterType is the type of a parameter beside a value of type t. It has no length or precision that would cut an
 // argument, and so make it equal to another value.
 func parameterType(t types.Type) types.Type {
 	switch {
 	case t.Kind == types.Array && t.Elem.Kind != types.Array:
 		element := parameterType(*t.Elem)
-		if element.Kind == types.Null {
+		if element.Kind == types.Null || element.Mark() != "" {
 			element = types.Of(types.Varchar)
 		}
 		return types.Type{Kind: types.Array, Elem: &element}
+	case t.Mark() == types.PostgresInterval, t.Mark() == types.PostgresJSONB:
+		return t.Nullable()
 	case t.Kind == types.Decimal:
 		return types.DecimalOf(maxDigits, types.SmallDecimal)
 	case t.Kind == types.Time: // times of different precisions cannot be compared, so parseTemporal checks it
@@ -64,6 +69,7 @@ func (c *conn) binaryArgument(oid uint32, raw []byte) ([]byte, error) {
 			return nil, fmt.Errorf("a number may have %d digits", maxDigits)
 		}
 	case pgtype.OIDOID, pgtype.QCharOID: // these are for queries of the system catalogs
+	case pgtype.IntervalOID:
 	case pgtype.NumericArrayOID:
 		if numericsTooLarge(raw) {
 			return nil, fmt.Errorf("an array of numbers may have one dimension, and a number %d digits", maxDigits)

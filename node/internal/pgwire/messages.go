@@ -45,13 +45,28 @@ func sqlState(err error) string {
 		client.StatusOf(err) == http.StatusForbidden:
 		return "42501"
 	case !ok:
-		return "XX000"
+		return stateOfFailure(err)
 	case strings.HasPrefix(located.Message, "there is no table"):
 		return "42P01"
 	case strings.HasPrefix(located.Message, "there is no column"):
 		return "42703"
 	}
 	return "42000"
+}
+
+// stateOfFailure classifies an error of a running query, for which drivers raise a data error if a row has caused it. Only the text of that
+// error leaves the query's job.
+func stateOfFailure(err error) string {
+	cause, _, _ := strings.Cut(err.Error(), "; the row is ")
+	switch {
+	case !strings.Contains(err.Error(), "'table.exec.on-error'"):
+		return "XX000"
+	case strings.Contains(cause, "input syntax"):
+		return "22P02"
+	case strings.Contains(cause, "division by zero"):
+		return "22012"
+	}
+	return "22000"
 }
 
 // answer serves a client that has logged in, until the connection ends.

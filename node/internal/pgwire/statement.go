@@ -257,6 +257,9 @@ func (c *conn) infer(ctx context.Context, s *statement) (err error) {
 	for _, slot := range s.template.Slots {
 		if slot.Number > 0 {
 			declared, ok := declaredType(s.parameters[slot.Number-1])
+			if mark := markedParameters[s.parameters[slot.Number-1]]; mark != "" && c.hasDialect() {
+				declared, ok = types.Marked(mark), true
+			}
 			if !ok {
 				return errorf("0A000", "parameter $%d has the type with OID %d: only numbers, strings, bytes, booleans, dates, times "+
 					"and arrays of these are supported", slot.Number, s.parameters[slot.Number-1])

@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
-	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
@@ -115,10 +114,10 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		}
 	}
 	specs, changes := make([]logical.Call, len(calls)), r.node.Updating
-	keyed := make([]*contract.SourceType, len(calls))
+	unkey := make([]unkeying, len(calls))
 	for i, c := range calls {
 		rows := rowsOf{retract: changes, some: len(g.columns) > 0 && (g.sets == nil || !p.Settings.Batch) && totals == nil}
-		if r.node, specs[i], keyed[i], err = p.keyedAggregate(r, c, rows); err != nil {
+		if r.node, specs[i], unkey[i], err = p.keyedAggregate(r, c, rows); err != nil {
 			return r, err
 		}
 	}
@@ -127,8 +126,9 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		r.node, ids = p.expand(r, g, exprs)
 	}
 	shown := logical.UpTo(len(g.columns))
-	if g.sets == nil && !r.scope.outer.general() { // otherwise typeCheck.checkKeys refuses a type with keys
-		if r.node, specs, shown, err = p.groupByKeys(r.node, g.columns, specs); err != nil {
+	if g.takesKeys(r) {
+		exact := slices.Concat(determined, slices.Repeat([]bool{true}, len(refs)))
+		if r.node, specs, shown, err = p.groupByKeys(r.node, g.columns, exact, specs); err != nil {
 			return r, err
 		}
 	}
@@ -150,11 +150,14 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	out := n
 	for i, c := range calls {
 		var column int
-		out, column = p.withoutKey(out, len(g.columns)+i, keyed[i])
+		out, column = unkey[i](out, len(g.columns)+i)
 		known.learn(c, column, out.Columns[column])
 	}
 	return rel{out, known}, p.windowCalls(s, exprs, r.scope, known, n)
 }
+
+// takesKeys reports whether g can group the rows of r by comparison keys. If not, the types that need those are refused.
+func (g *grouping) takesKeys(r rel) bool { return g.sets == nil && !r.scope.outer.general() }
 
 // withKeys gives r a column for each key of g, and notes those in g.columns.
 func (p *pass) withKeys(r rel, g *grouping) (_ rel, err error) {
@@ -169,7 +172,7 @@ func (p *pass) withKeys(r rel, g *grouping) (_ rel, err error) {
 		if r.node, column, err = p.extend(r.node, r.scope, k); err != nil {
 			return r, err
 		}
-		if i < len(g.determined) && !g.determined[i] {
+		if i < len(g.determined) && !g.determined[i] && (!g.takesKeys(r) || !p.groupsByKey(r.node.Columns[column])) {
 			if err := p.checkKeys(k, "GROUP BY", r.node.Columns[column].Type); err != nil {
 				return r, err
 			}

@@ -57,7 +57,7 @@ func (p *pass) shares(s *ast.Select, calls []*ast.Call, sc *scope) (made []share
 			if !p.Settings.Batch { // the two are updated in turn, and a number above the count would divide by zero
 				n = m.either(m.op(i, ">", n), i, n)
 			}
-			if x, err = m.ntile(c, i, n); err != nil {
+			if x, err = m.ntile(p.withFoldedArguments(c), i, n); err != nil {
 				return nil, nil, err
 			}
 		}

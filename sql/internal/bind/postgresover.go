@@ -52,6 +52,16 @@ func (p *pass) folded(e ast.Expr) ast.Expr {
 	return maker{}.number(n)
 }
 
+// withFoldedArguments returns a copy of c whose arguments are folded.
+func (p *pass) withFoldedArguments(c *ast.Call) *ast.Call {
+	folded := *c
+	folded.Args = nil
+	for _, a := range c.Args {
+		folded.Args = append(folded.Args, p.folded(a))
+	}
+	return &folded
+}
+
 // breakTies numbers the rows that tie in the order of f, if another of the frames counts rows in that order. Each frame has its own
 // operator, to which updated rows come in another sequence. Without the number, lag and lead would disagree about a row's neighbors.
 func (p *pass) breakTies(r rel, f *frame, all map[string]*frame) (rel, error) {

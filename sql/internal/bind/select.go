@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
@@ -162,10 +163,10 @@ func (p *pass) projected(
 	}
 	n := p.Project(r.node, bounds, fields)
 	if s.Distinct {
-		if err := p.checkKeys(s, "DISTINCT", n.Types()[:len(items)]...); err != nil {
+		if err := p.checkKeys(s, "DISTINCT", slices.DeleteFunc(n.Types()[:len(items)], postgres.NeedsKey)...); err != nil {
 			return nil, nil, err
 		}
-		if n, err = p.distinct(n, p.ttl(r)); err != nil {
+		if n, err = p.distinct(n, len(items), p.ttl(r)); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -3,6 +3,7 @@ package bind
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
@@ -46,10 +47,13 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		}
 		to[i] = t
 	}
-	if s.Op != "UNION" || !s.All {
-		if err := p.checkKeys(s, s.Op, to[:l.fields]...); err != nil {
-			return nil, err
-		}
+	compared := slices.Clone(to[:l.fields])
+	byKeys := p.dialect.postgres && s.Op == "UNION" && l.hidden == 0 && slices.ContainsFunc(compared, postgres.NeedsKey)
+	if s.Op == "UNION" {
+		compared = slices.DeleteFunc(compared, func(t types.Type) bool { return s.All || byKeys && postgres.NeedsKey(t) })
+	}
+	if err := p.checkKeys(s, s.Op, compared...); err != nil {
+		return nil, err
 	}
 	if a, err = p.cast(a, to, s); err != nil {
 		return nil, err
@@ -73,10 +77,14 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		if a.Windows != nil && b.Windows != nil && *a.Windows == *b.Windows {
 			n.Windows = a.Windows
 		}
-		if !s.All {
-			n = p.Distinct(n, flow.Duration(p.Settings.TTL))
+		switch ttl := flow.Duration(p.Settings.TTL); {
+		case s.All:
+		case byKeys:
+			n, err = p.distinct(n, l.fields, ttl)
+		default:
+			n = p.Distinct(n, ttl)
 		}
-		return &result{node: n, fields: l.fields, lifted: l.lifted, hidden: l.hidden}, nil
+		return &result{node: n, fields: l.fields, lifted: l.lifted, hidden: l.hidden}, err
 	}
 	kind := logical.Intersect
 	if s.Op == "EXCEPT" {

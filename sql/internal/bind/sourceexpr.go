@@ -133,11 +133,15 @@ func operandsOf(e ast.Expr) (operands []ast.Expr) {
 }
 
 // cast checks the cast e of x, and returns the source type of its result. It refuses a cast that would read another value from the text
-// than the source does: any cast of a padded char(n), and a cast of a bit string to anything but text.
+// than the source does: any cast of a padded char(n), a cast of a bit string to anything but text, and one of a range of instants, whose
+// text is in UTC, in another time zone.
 func (c exprCheck) cast(e, x ast.Expr, to types.Type) *contract.SourceType {
 	t := c.typeOf(x)
 	c.require(t == nil || t.Class != contract.PaddedClass && (to.IsText() || t.Name != "bit" && t.Name != "varbit"), t, e, "this cast")
-	if t.IsText() {
+	if zone := c.pass.Settings.Zone; t != nil && strings.HasPrefix(t.Name, "tstz") && zone != nil && zone.String() != "UTC" {
+		c.require(false, t, e, castOutsideUTC)
+	}
+	if t.IsText() || t.Class == contract.UUIDClass && cmp.Or(to.Elem, &to).Interval == ast.UUID {
 		return t
 	}
 	if t.Name == "inet" && to.IsText() && t.Restricts(c.dialect.postgres) && c.areStrings([]ast.Expr{x}) {

@@ -37,6 +37,8 @@ type typeCheck struct {
 	determined map[*logical.Node][]bool
 }
 
+const castOutsideUTC = "a cast in another time zone than UTC"
+
 // require refuses an operation on a value of type t, unless it is allowed.
 func (c *typeCheck) require(allowed bool, t *contract.SourceType, where ast.Node, operation string) {
 	if allowed || t == nil || !t.Restricts(c.dialect.postgres) || c.refusal != nil {
@@ -53,6 +55,9 @@ func (c *typeCheck) require(allowed bool, t *contract.SourceType, where ast.Node
 	case contract.PaddedClass:
 		advice = "remove its blanks with RTRIM"
 	default:
+	}
+	if operation == castOutsideUTC {
+		advice = "SET TIME ZONE 'UTC'"
 	}
 	c.refusal = at(where, "%s is not supported for the source's type %s, because the result could differ from the source's: %s", operation,
 		t.Name, advice)

@@ -11,7 +11,12 @@ import (
 
 // aggregate binds the operations that the parser puts around Flink's aggregates: on their arguments, and on their results.
 func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
+	if (name == "SUM" || name == "AVG") && isPacked(args[0]) {
+		return b.ofPacked(name, args[0], args[1]), true
+	}
 	switch name {
+	case "WITH SPAN":
+		return b.of(withSpan(b.settle(args[0]))), true
 	case "SUMMAND", "WIDE SUMMAND", "SQUARE", "FLOAT":
 		return b.summand(name, args[0]), true
 	case "CONDITION":
@@ -57,6 +62,8 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 // summand converts a number to a type in which its sum cannot wrap around.
 func (b *binder) summand(name string, v value) value {
 	switch {
+	case v.kind == intervalKind && strings.HasSuffix(name, "SUMMAND"):
+		return b.packed(v)
 	case !isNumber(v.kind):
 		b.fail("function does not exist: sum, avg, percentile_cont and the variances need a number, not %s; add a cast", nameOf(v.kind))
 	case name == "FLOAT" || isFloating(v.kind) && name != "SUMMAND":

@@ -116,10 +116,34 @@ func (b *binder) castArray(v value, to types.Type) value {
 		return b.of(&expr.Literal{T: t})
 	case v.kind == types.Array && b.elementType(v).IsWhole() && t.Elem.IsWhole():
 		return b.of(b.castIntegers(v.x, t))
-	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem) || to.Elem.Interval == ast.UUID:
+	case v.kind == types.Array && isPlainText(b.elementType(v)) && isPlainText(*t.Elem):
+		return b.of(b.castStrings(v.x, t, to.Elem.Interval == ast.UUID))
+	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem):
 		b.fail("this cast to an array is not supported in PostgreSQL's dialect: cast the elements")
 	}
 	return v
+}
+
+func isPlainText(t types.Type) bool { return t.Kind == types.Varchar && t.Mark() == "" }
+
+// castStrings casts an array of strings to another such type, or to one of UUIDs.
+func (b *binder) castStrings(x expr.Expr, to types.Type, uuids bool) expr.Expr {
+	if types.Same(x.Type(), to) && !uuids {
+		return x
+	}
+	name, cast := "array cast", func(s types.Value) (types.Value, error) { return left(s.(string), int64(to.Elem.Length)), nil }
+	if uuids {
+		name, cast = "uuid array", parseUUID
+	}
+	return b.call(name, to, func(a []types.Value) (_ types.Value, err error) {
+		elements := slices.Clone(a[0].([]types.Value))
+		for i := 0; i < len(elements) && err == nil; i++ {
+			if elements[i] != nil {
+				elements[i], err = cast(elements[i])
+			}
+		}
+		return elements, err
+	}, x)
 }
 
 // castIntegers casts an array of integers to another such type.

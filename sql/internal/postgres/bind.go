@@ -180,6 +180,9 @@ func (b *binder) of(x expr.Expr) value {
 // argument is of for the value of a parameter.
 func (b *binder) argument(x expr.Expr) value {
 	v := b.of(x)
+	if v.kind == jsonbKind { // it has the client's text, and not yet the normal form
+		return b.convert(b.retyped(v, text), jsonbKind)
+	}
 	v.argument = v.kind == types.Varchar
 	return v
 }

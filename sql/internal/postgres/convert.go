@@ -157,6 +157,8 @@ func (b *binder) convert(v value, to types.Kind) value {
 		t := storage(to)
 		if to == types.Decimal {
 			t = types.Of(to)
+		} else if to == intervalKind {
+			t = types.Marked(types.PostgresInterval)
 		}
 		return b.convert(b.of(&expr.Literal{T: b.ParameterType(v.parameter, t)}), to)
 	case v.kind == unknownKind:
@@ -239,12 +241,7 @@ func (b *binder) cast(v value, to types.Type) value {
 	v = b.convert(v, to.Kind)
 	switch {
 	case to.Interval == ast.UUID:
-		v.x = b.call("uuid", text, func(a []types.Value) (types.Value, error) {
-			if s := pgtext.UUID(a[0].(string)); s != "" {
-				return s, nil
-			}
-			return nil, fmt.Errorf("invalid input syntax for type uuid: %.60q", a[0])
-		}, v.x)
+		v.x = b.call("uuid", text, func(a []types.Value) (types.Value, error) { return parseUUID(a[0]) }, v.x)
 	case to.Kind == types.Varchar && to.Length < types.MaxLength:
 		to.Interval = ""
 		v.x = b.call("varchar", to, func(a []types.Value) (types.Value, error) { return left(a[0].(string), int64(to.Length)), nil }, v.x)
@@ -258,6 +255,13 @@ func (b *binder) cast(v value, to types.Type) value {
 		}, v.x)
 	}
 	return v
+}
+
+func parseUUID(text types.Value) (types.Value, error) {
+	if s := pgtext.UUID(text.(string)); s != "" {
+		return s, nil
+	}
+	return nil, fmt.Errorf("invalid input syntax for type uuid: %.60q", text)
 }
 
 type conversion func(types.Value) (types.Value, error)

@@ -75,6 +75,7 @@ func init() {
 var signatureKinds = map[string]types.Kind{
 	"bool": types.Boolean, "int": types.Int, "float": types.Double, "numeric": types.Decimal, "text": types.Varchar, "date": types.Date,
 	"timestamp": types.Timestamp, "timestamptz": types.TimestampLtz, "interval": intervalKind, "text[]": types.Array,
+	"time": types.Time,
 }
 
 // define adds overloads such as "lpad text int text: text". Several are separated by commas.
@@ -97,7 +98,7 @@ var (
 		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
 		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
 		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting width_bucket
-		trim_scale regexp_split_to_table generate_subscripts to_tsvector`)
+		trim_scale regexp_split_to_table generate_subscripts to_tsvector random`)
 	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
 		array_elements array_elements_text object_keys each each_text`)
 )
@@ -141,6 +142,9 @@ func (b *binder) function(name string, args []value) value {
 		if moment := args[map[bool]int{false: 1}[name == "to_char"]]; moment.kind == unknownKind {
 			b.noFunction(name, args)
 		}
+	}
+	if name == "random" && len(args) == 0 {
+		return b.of(b.flinkCall("RAND"))
 	}
 	if name == "current_setting" && len(args) == 1 {
 		return b.setting(b.known(args[0]))

@@ -50,10 +50,18 @@ func elementMark(t types.Type) string {
 // CheckKey refuses a type whose equal values may have different bytes, such as the jsonb values 1 and 1.0. Operators compare keys by
 // their bytes.
 func CheckKey(t types.Type, clause string) error {
+	if t.Interval == packedMark {
+		t = types.Marked(types.PostgresInterval)
+	}
 	if mark := elementMark(t); mark != "" && (mark != types.PostgresChar || t.Length == types.MaxLength) {
 		return fmt.Errorf("%s is not supported for values of type %s: cast them to text", clause, nameOf(markedKinds[mark]))
 	}
 	return nil
+}
+
+// NeedsKey reports whether values of t can be grouped, but only by their SortKey.
+func NeedsKey(t types.Type) bool {
+	return t.Mark() != "" && t.Mark() != types.PostgresJSON && CheckKey(t, "") != nil
 }
 
 // SortKey returns a string that compares as x does, which has a marked type.

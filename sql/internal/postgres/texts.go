@@ -33,7 +33,16 @@ func left(s string, n int64) string {
 	return s
 }
 
+// character is chr.
+func character(a arguments) (types.Value, error) {
+	if n := a.int(0); n <= 0 || n > unicode.MaxRune || !utf8.ValidRune(rune(n)) {
+		return nil, fmt.Errorf("there is no character with the code %d", n)
+	}
+	return string(rune(a.int(0))), nil
+}
+
 func defineTexts() {
+	functions.define("chr int: text", character)
 	for signatures, f := range map[string]func(a arguments) types.Value{
 		"length text: int,char_length text: int,character_length text: int": func(a arguments) types.Value { return length(a.text(0)) },
 
@@ -47,6 +56,10 @@ func defineTexts() {
 		"btrim text: text,btrim text text: text": func(a arguments) types.Value { return strings.Trim(a.text(0), a.textOr(1, " ")) },
 		"ltrim text: text,ltrim text text: text": func(a arguments) types.Value { return strings.TrimLeft(a.text(0), a.textOr(1, " ")) },
 		"rtrim text: text,rtrim text text: text": func(a arguments) types.Value { return strings.TrimRight(a.text(0), a.textOr(1, " ")) },
+		"ascii text: int": func(a arguments) types.Value {
+			r, size := utf8.DecodeRuneInString(a.text(0))
+			return int64(r) * int64(min(size, 1))
+		},
 		"right text int: text": func(a arguments) types.Value {
 			if a.int(1) == 0 {
 				return ""

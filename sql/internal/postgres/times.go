@@ -49,9 +49,6 @@ func momentOf(wall time.Time, k types.Kind, zone *time.Location) (types.Value, e
 	case types.Date:
 		return days, nil
 	case types.Time:
-		if n%1000 != 0 {
-			return nil, errors.New("a time with microseconds is not supported")
-		}
 		return (n - days*day) * 1000, nil
 	case types.TimestampLtz:
 		if after := offsetAt(n+day, zone); offsetAt(n-after, zone) == after {
@@ -126,8 +123,9 @@ func defineTimes() {
 		return momentOf(wallOf(a.values[1], a.kinds[1], zone), types.Timestamp+types.TimestampLtz-a.kinds[1], zone)
 	})
 	functions.define("extract text date: numeric,extract text timestamp: numeric,extract text timestamptz: numeric,"+
-		"extract text interval: numeric", extract)
-	functions.define("date_part text timestamp: float,date_part text timestamptz: float,date_part text interval: float",
+		"extract text interval: numeric,extract text time: numeric", extract)
+	functions.define("date_part text timestamp: float,date_part text timestamptz: float,date_part text interval: float,"+
+		"date_part text time: float",
 		func(a arguments) (types.Value, error) {
 			v, err := extract(a)
 			if err != nil {
@@ -267,6 +265,9 @@ func extract(a arguments) (types.Value, error) {
 	switch {
 	case k == intervalKind:
 		n, ok = intervalField(a.interval(1), unit)
+	case k == types.Time:
+		n, ok = intervalField(interval{micros: a.int(1) / 1000}, unit)
+		ok = ok && (unit == "epoch" || unitLengths[unit].micros > 0)
 	case unit == "epoch" && k == types.Date:
 		n, ok = a.int(1)*(day/second), true
 	case unit == "epoch":

@@ -121,7 +121,11 @@ func (p *parser) postfix(x *node) *node {
 
 func (p *parser) typeName() string {
 	p.accept("pg_catalog", ".")
+	padded := p.ahead(0).Is("char") && !p.ahead(1).Is("varying") // only with quotes is it the type of one byte
 	name := p.name()
+	if padded {
+		name = "bpchar"
+	}
 	if t := p.ahead(0); p.accept("varying") || p.accept("precision") {
 		name += " " + t.Text
 	}
