@@ -31,12 +31,17 @@ func TestLastStateRepairsAFailedJob(t *testing.T) {
 		r.last().await("the job has failed", func() bool { return r.last().state(string(old.ID)) == "FAILED" })
 		r.cli(3, "add --last-state", "sql", "-e", script("n > 0"), "--upgrade", "copy")
 		r.cli(1, "stays FAILED: state would be", "sql", "-e", strings.Replace(script("n > 0"), "COUNT(*)", "SUM(1)", 1), "--upgrade", "copy", "--last-state")
-		r.cli(0, "has ended; checkpoint", "sql", "-e", script("n > 0"), "--upgrade", "copy", "--last-state")
+		renamed := strings.ReplaceAll(script("n > 0"), " copied ", " other ")
+		r.cli(1, "would lose the rows", "sql", "-e", renamed, "--upgrade", "copy", "--last-state", "--allow-non-restored-state")
+		renamed = strings.ReplaceAll(script("n > 0"), " nowhere ", " other ") // that sink does not commit
+		r.cli(0, "has ended; resuming from", "sql", "-e", renamed, "--upgrade", "copy", "--last-state", "--allow-non-restored-state")
 		r.cli(1, "two versions would repeat", "sql", "-e", script("n > 0"), "--upgrade", string(old.ID), "--last-state")
 		r.advances(copiedOnce)
 		if j, _ := r.settled(); leader.OptionsOf(j).Origin != old.ID {
 			t.Errorf("the job does not continue %s: %s", old.ID, j.Options)
 		}
+		r.cli(0, "", "cancel", "copy")
+		r.cli(1, "has continued job", "sql", "-e", script("n > 0"), "--upgrade", string(old.ID), "--last-state")
 	})
 }
 

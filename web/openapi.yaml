@@ -3342,6 +3342,9 @@ components:
           allOf:
             - $ref: '#/components/schemas/Submission'
           description: The new version. Only a statement on tables may have none.
+        no-checkpoint:
+          description: no-checkpoint cancels the old version of a last-state upgrade without one more checkpoint, which would commit its output.
+          type: boolean
         no-rollback:
           description: no-rollback makes the new version of an upgrade final as soon as it has started, and not at its first checkpoint.
           type: boolean

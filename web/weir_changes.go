@@ -70,6 +70,8 @@ type ChangeRequest struct {
 	Mode string `json:"mode,omitempty" enum:"savepoint,last-state,stateless"`
 	// NoRollback makes the new version of an upgrade final as soon as it has started, and not at its first checkpoint.
 	NoRollback bool `json:"no-rollback,omitempty"`
+	// NoCheckpoint cancels the old version of a last-state upgrade without one more checkpoint, which would commit its output.
+	NoCheckpoint bool `json:"no-checkpoint,omitempty"`
 	// RefusesDrops rolls an upgrade back if it would drop fields of the state.
 	RefusesDrops bool `json:"refuses-drops,omitempty"`
 	// Timeout is how long the new version of an upgrade may take until its first checkpoint, in milliseconds; 0 is a minute.
@@ -228,6 +230,8 @@ func postChange(r *request) (reply, error) {
 		err = Invalidf("mode %.40q: it must be %s, %s or %s", c.Mode, UpgradeSavepoint, UpgradeLastState, UpgradeStateless)
 	case (c.Mode != "" || c.NoRollback || c.Resets) && (c.Job == "" || c.Next.FromSavepoint != ""):
 		err = Invalidf("mode, no-rollback and resets apply only to the upgrade of a running job")
+	case c.NoCheckpoint && c.Mode != UpgradeLastState:
+		err = Invalidf("no-checkpoint applies only to the mode %s", UpgradeLastState)
 	case len(c.Directory) > maxDirectory:
 		err = Invalidf("savepoint-directory has %d bytes, the limit is %d", len(c.Directory), maxDirectory)
 	case c.Timeout < 0:

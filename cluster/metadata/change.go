@@ -40,6 +40,8 @@ type Change struct {
 	// Mode says how the old version of an upgrade ends. NoRollback says that its new version is final as soon as it is recorded.
 	Mode       UpgradeMode `msgpack:"Mode"`
 	NoRollback bool        `msgpack:"NoRollback"`
+	// NoCheckpoint says that the old version of a last-state upgrade is not asked for one more checkpoint.
+	NoCheckpoint bool `msgpack:"NoCheckpoint"`
 	// Subject names the job or the table. User is the user who has requested the change, and Request a digest of that
 	// request.
 	Subject string `msgpack:"Subject"`

@@ -183,6 +183,8 @@ type Change struct {
 	// Mode is the upgrade mode by which the old version ends. NoRollback says that the leader keeps a new version that fails.
 	Mode       string `json:"mode,omitempty"`
 	NoRollback bool   `json:"noRollback,omitempty"`
+	// NoCheckpoint says that the old version is cancelled without one more checkpoint.
+	NoCheckpoint bool `json:"noCheckpoint,omitempty"`
 	// Next is the new version.
 	Next Run `json:"next"`
 }

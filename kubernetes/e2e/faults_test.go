@@ -40,8 +40,8 @@ func TestOperatorKilled(t *testing.T) {
 		t.Errorf("three jobs should have run one after the other: %+v, %v", jobs, err)
 	}
 	changes, err := weir.Changes(s.ctx)
-	if err != nil || len(changes) != 1 {
-		t.Errorf("the leader should have made the first upgrade, once: %+v, %v", changes, err)
+	if err != nil || len(changes) != 2 {
+		t.Errorf("the leader should have made each upgrade once: %+v, %v", changes, err)
 	}
 	d.patch(`image: "weir:2", job: {upgradeMode: savepoint}`).resumed(now)
 	plane.proxy.victim.Store(nil)

@@ -185,6 +185,22 @@ func TestStatelessRollbackIsAChange(t *testing.T) {
 	}
 }
 
+// The job fails while the request is on its way, and the leader records that later.
+func TestLateRequestStartsNoSecondJob(t *testing.T) {
+	w := leaderWorld(t)
+	w.refusal = errNoAnswer
+	w.apply(`job: {upgradeMode: last-state, args: [version=2]}`)
+	w.pass()
+	w.last().State = "FAILED"
+	w.idle(30)
+	w.refusal = nil
+	if _, err := w.BeginChange(t.Context(), w.requested); err != nil {
+		t.Fatal(err)
+	}
+	w.await("Stable")
+	w.expect("1 2")
+}
+
 // A colleague has applied the wrong mode, and corrects it before the new version has started.
 func TestStatelessChangeIsWithdrawn(t *testing.T) {
 	w := leaderWorld(t)

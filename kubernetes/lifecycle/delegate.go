@@ -68,6 +68,7 @@ func (p *Pass) delegate(old *view, prepared web.Prepared) error {
 	key := digest(p.UID, strconv.FormatInt(p.Generation, 10), old.ID, p.Plan.Version)
 	next := p.newRun(p.Fleet.Cluster(old.Cluster), prepared, key)
 	old.Change = &api.Change{ID: key, Own: true, Mode: p.endMode(old), NoRollback: !p.leaderRollsBack(old), Next: *next}
+	old.Change.NoCheckpoint = old.Change.Mode == api.LastState && p.rejects(old)
 	p.Event(false, changeEvent, fmt.Sprintf("asking the leader to replace job %s by job %s, in change %s", old.ID, next.ID, key))
 	for _, note := range prepared.Notes {
 		p.Event(false, "SpecNote", note)
@@ -101,8 +102,8 @@ func (p *Pass) request(old *view) error {
 	}
 	s.FromSavepoint, s.AllowNonRestored, s.Detached = "", s.AllowNonRestored && change.Mode != api.Stateless, true
 	r := web.ChangeRequest{
-		Key: change.ID, Job: old.ID, Next: &s, Mode: change.Mode, NoRollback: change.NoRollback, Resets: true,
-		RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(), Directory: old.StopDirectory,
+		Key: change.ID, Job: old.ID, Next: &s, Mode: change.Mode, NoRollback: change.NoRollback, NoCheckpoint: change.NoCheckpoint,
+		Resets: true, RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(), Directory: old.StopDirectory,
 	}
 	begun, err := Do(p.Tasks, p.Now, changeTask(change), func(ctx context.Context) (web.Change, error) { return c.BeginChange(ctx, r) })
 	switch status := client.StatusOf(err); {
@@ -134,12 +135,20 @@ func (p *Pass) withdraws(change *api.Change) bool {
 // sending.
 func (p *Pass) abandonChange(run *api.Run) error {
 	change := run.Change
-	if !p.Elapsed(change.Next.Sent, submitWindow) || p.Tasks.Running(changeTask(change)) {
-		return Waiting("JobChanging", "waiting up to %v to be sure that change %s was not recorded", submitWindow, change.ID)
+	if err := p.mayArrive(change); err != nil {
+		return err
 	}
 	run.Change, run.Declined = nil, change.Next.Version
 	p.restartTimeout()
 	return Waiting("JobChanging", "change %s was not recorded", change.ID)
+}
+
+// mayArrive returns an error as long as the leader may still record a request that it has not confirmed.
+func (p *Pass) mayArrive(change *api.Change) error {
+	if change.Own && change.Phase == "" && (!p.Elapsed(change.Next.Sent, submitWindow) || p.Tasks.Running(changeTask(change))) {
+		return Waiting("JobChanging", "waiting up to %v to be sure that change %s was not recorded", submitWindow, change.ID)
+	}
+	return nil
 }
 
 // decline leaves an upgrade to the operator's own steps.

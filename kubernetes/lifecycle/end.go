@@ -88,7 +88,7 @@ func (p *Pass) endMode(v *view) string {
 		return api.LastState
 	case p.discards(v.Version):
 		return api.Stateless
-	case p.rollingBack() && v.Checkpoint == 0:
+	case p.rejects(v):
 		return api.LastState
 	case settings.DeleteOnCancel && (working || v.Checkpoint > 0):
 		return api.Savepoint
@@ -97,6 +97,9 @@ func (p *Pass) endMode(v *view) string {
 	}
 	return api.LastState
 }
+
+// rejects reports whether a version is rolled back before its first checkpoint, which would commit its output.
+func (p *Pass) rejects(v *view) bool { return p.rollingBack() && v.Checkpoint == 0 }
 
 func stopTask(run *api.Run) string { return "stop " + run.Key }
 
@@ -123,8 +126,7 @@ func (p *Pass) end(v *view) error {
 		}
 		return stopping(id, mode)
 	}
-	// The state of a version that is rolled back is of no use, and its first checkpoint would commit its output.
-	fresh := mode == api.LastState && v.State == "RUNNING" && !p.Deleting && !p.redeploys() && (v.Checkpoint > 0 || !p.rollingBack())
+	fresh := mode == api.LastState && v.State == "RUNNING" && !p.Deleting && !p.redeploys() && !p.rejects(v)
 	return p.cancel(v, fresh)
 }
 

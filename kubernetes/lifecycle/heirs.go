@@ -102,6 +102,9 @@ func (p *Pass) findHeir(ctx context.Context, c Cluster, slot **api.Run) error {
 			return Failure("ClusterUnreachable", "cluster %s does not report on job %s: %v", heir.Cluster, heir.ID, err)
 		}
 	}
+	if err := p.mayArrive((*slot).Change); err != nil { // the leader also upgrades a job that has ended meanwhile
+		return err
+	}
 	loseChange(*slot)
 	return nil
 }

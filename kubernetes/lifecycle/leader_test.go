@@ -15,7 +15,8 @@ import (
 type fakeLeader struct {
 	knowsChanges bool // otherwise the cluster has release 0.5
 	changes      []*fakeChange
-	refusal      error // of each request
+	refusal      error             // of each request
+	requested    web.ChangeRequest // the last one
 	stopBlocks   bool
 }
 
@@ -35,6 +36,7 @@ func (w *world) Changes(context.Context) (all []web.Change, _ error) {
 }
 
 func (w *world) BeginChange(_ context.Context, r web.ChangeRequest) (web.Change, error) {
+	w.requested = r
 	c := web.Change{ID: r.Key, Old: r.Job, Mode: r.Mode, Phase: phaseStopping}
 	return c, w.effect(func() error {
 		if w.refusal == nil {

@@ -62,8 +62,10 @@ func (p *Pass) inherit(ctx context.Context) error {
 		}
 	case run.Ending == api.Stateless, p.discards(run.Version), p.stranded(run) && p.Plan.UpgradeMode == api.Stateless,
 		run.Suspended && p.Plan.UpgradeMode == api.Stateless:
-		// A lost change may have started the spec's version, whose own state is kept.
-		heirs := slices.DeleteFunc(slices.Clone(run.Heirs), func(heir api.Run) bool { return run.Suspended || heir.Version != p.Plan.Version })
+		// A lost change may have started a version whose own state is kept.
+		heirs := slices.DeleteFunc(slices.Clone(run.Heirs), func(heir api.Run) bool {
+			return p.discards(heir.Version) || run.Suspended && p.Plan.UpgradeMode == api.Stateless
+		})
 		newest, err := p.newestRestore(ctx, heirs)
 		if err != nil {
 			return err

@@ -118,7 +118,7 @@ func (s *session) watchChange(c web.Change) (web.Change, error) {
 		case now.Mode == web.UpgradeSavepoint:
 			s.say("job %s has stopped; savepoint %s", now.Old, now.From)
 		case now.Mode == web.UpgradeLastState:
-			s.say("job %s has ended; checkpoint %s", now.Old, now.From)
+			s.say("job %s has ended; resuming from %s", now.Old, now.From)
 		}
 		if now.Phase == "verifying" && told.Phase != now.Phase {
 			s.say("waiting for the first checkpoint of job %s", now.Job)
@@ -144,6 +144,9 @@ func (s *session) upgrade(old web.Job, r web.ChangeRequest, how upgradeFlags, re
 	r.Job, r.Timeout, r.Next.FromSavepoint = old.ID, max(how.timeout.Milliseconds(), 1), ""
 	if how.lastState {
 		r.Mode = web.UpgradeLastState
+		if err := s.refuseDroppedSinks(old, *r.Next); err != nil {
+			return fmt.Errorf("%s: %w", unchanged(old), err)
+		}
 	}
 	c, err := s.BeginChange(s.ctx, r)
 	if err == nil {

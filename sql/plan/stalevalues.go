@@ -33,7 +33,7 @@ func (c *Change) noteStale(o, s *step) {
 	}
 	for i, now := range s.origins.Inputs {
 		old := o.origins.Inputs[i]
-		if replaced := replacedValues(old.Values, now.Values); replaced != nil {
+		if replaced := replacedValues(old.Values, now.Values, s.Kind == "sink"); replaced != nil {
 			c.note("earlier rows keep the values of "+strings.Join(replaced, ", ")+", which the query no longer selects",
 				now.Retracted && s.Kind != "sink")
 		}
@@ -53,11 +53,14 @@ func (c *Change) noteStale(o, s *step) {
 	}
 }
 
-// replacedValues returns the expressions of old that are no longer at their place. If columns were added or removed, any place will do.
-func replacedValues(old, now []string) (replaced []string) {
+// replacedValues returns the expressions of old that are no longer at their place. For a sink, whose columns have names, any place will do.
+func replacedValues(old, now []string, ofSink bool) (replaced []string) {
 	for k, value := range old {
-		kept := len(old) == len(now) && now[k] == value || len(old) != len(now) && slices.Contains(now, value)
-		if !kept && now != nil && !slices.Contains(replaced, value) {
+		kept := k >= len(now) || now[k] == value
+		if ofSink && now != nil {
+			kept = slices.Contains(now, value)
+		}
+		if !kept && !slices.Contains(replaced, value) {
 			replaced = append(replaced, value)
 		}
 	}

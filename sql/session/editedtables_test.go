@@ -1,10 +1,14 @@
 package session_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/sql/internal/joinedit"
 )
 
 // In each script, {old|new} is an edit of a table's definition or of a setting. DIR is a directory.
@@ -44,6 +48,17 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 		"a corrected time": {
 			columns + "t AS ts {|- INTERVAL '1' HOUR}, WATERMARK FOR t AS t" + files + windowsBy("t"), "mismatched", "would be late",
 		},
+		"a time that nothing reads": {columns + "WATERMARK FOR {ts AS ts|ts2 AS ts2}" + files + insert + "SELECT k, v FROM s", "kept", ""},
+		"a repaired time": {
+			columns + "x STRING, t AS {CAST(x AS TIMESTAMP(3))|COALESCE(TRY_CAST(x AS TIMESTAMP(3)), ts)}, WATERMARK FOR t AS t" + files +
+				windowsBy("t"), "kept", "",
+		},
+		"another name of the zone": {"SET 'table.local-time-zone' = 'Asia/{Calcutta|Kolkata}';" + instant + windowsBy("`at`"), "kept", ""},
+		"summer time":              {"SET 'table.local-time-zone' = '{UTC|Europe/London}';" + instant + windowsBy("`at`"), "lost", "reset"},
+		"a wider column in the target": {
+			plain + strings.Replace(insert, "k BIGINT, v BIGINT", "{k INT, v INT|v BIGINT, k INT}", 1) + "SELECT {k, MAX(v)|MAX(v), k} FROM s GROUP BY k",
+			"kept", "",
+		},
 		"a wider interval": {
 			plain + insert + "SELECT l.k, r.v FROM s l JOIN s r ON l.k = r.v AND r.ts BETWEEN l.ts AND l.ts + INTERVAL '{1|5}' SECOND",
 			"kept", "only within the old interval",
@@ -76,6 +91,28 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 	changes := compareScripts(t, chooseVersion(script, 0), chooseVersion(script, 1))
 	if stateAfter(changes) != "kept" || len(changes.Names) != 2 {
 		t.Errorf("two scans have swapped their places, and have the names %v:\n%s", changes.Names, changes)
+	}
+}
+
+// The Kubernetes operator stores these descriptions, and a later release compares its own with them.
+func TestOriginsChangeOnlyWithTheirVersion(t *testing.T) {
+	all := sha256.New()
+	for _, query := range []string{
+		"keyed SELECT a.k, SUM(b.x) FROM a LEFT JOIN b ON a.k = b.id WHERE a.x > 1 GROUP BY a.k",
+		"SELECT k, COUNT(*) FROM TABLE(TUMBLE(TABLE e, DESCRIPTOR(ts), INTERVAL '1' HOUR)) GROUP BY k, window_start, window_end",
+		"SELECT l.k, SUM(r.x) OVER (ORDER BY l.ts) FROM e l JOIN e r ON l.k = r.id AND r.ts BETWEEN l.ts AND l.ts + INTERVAL '1' SECOND",
+		"SELECT k, x FROM (SELECT k, x FROM a UNION ALL SELECT k, c FROM e) ORDER BY x LIMIT 3",
+	} {
+		d, err := describeScript(submitJoin(t, editedScript(query, 0)).Script, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range d.Nodes {
+			fmt.Fprintln(all, n.StoredInputs)
+		}
+	}
+	if got := fmt.Sprintf("%d %.6x", joinedit.OriginsVersion, all.Sum(nil)); got != "2 64f5e918c510" {
+		t.Errorf("the version and the hash are %s: if the strings have changed, raise joinedit.OriginsVersion", got)
 	}
 }
 

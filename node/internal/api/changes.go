@@ -148,7 +148,7 @@ func (a *changes) describeJob(ctx context.Context, asked web.ChangeRequest, r *l
 		if asked.Mode != web.UpgradeSavepoint {
 			c.Mode = metadata.UpgradeMode(asked.Mode)
 		}
-		c.NoRollback, r.Plan.FromScratch = asked.NoRollback, c.Mode == metadata.Stateless
+		c.NoRollback, c.NoCheckpoint, r.Plan.FromScratch = asked.NoRollback, asked.NoCheckpoint, c.Mode == metadata.Stateless
 	case j.Ended == 0:
 		return web.Conflictf("job %s has not ended, and an upgrade takes a savepoint of its own: name none", j.ID)
 	case len(asked.Objects) > 0:

@@ -69,10 +69,9 @@ type Job struct {
 
 func (j Job) live() bool { return j.Recorded && !j.Ended }
 
-// mayCheckpointAgain reports whether the job runs, and has checkpoints only from before a time. A job without any is not asked for its
-// first: it may be a bad version that is being replaced, whose output that checkpoint would commit.
-func (j Job) mayCheckpointAgain(since flow.Time) bool {
-	return j.live() && j.State == scheduler.Running && j.Checkpointed && j.LastCheckpoint < since
+// runsUnsaved reports whether the job runs, and has completed no checkpoint since a time.
+func (j Job) runsUnsaved(since flow.Time) bool {
+	return j.live() && j.State == scheduler.Running && j.LastCheckpoint < since
 }
 
 func (j Job) status() string { return strings.TrimSuffix(j.State.String()+": "+j.Reason, ": ") }
@@ -184,7 +183,7 @@ func stopping(c metadata.Change, o Observation) Action {
 	for _, old := range c.Old {
 		j := o.Jobs[old.Job]
 		switch {
-		case c.Mode == metadata.LastState && j.mayCheckpointAgain(c.Began) && o.Elapsed < checkpointPatience:
+		case c.Mode == metadata.LastState && !c.NoCheckpoint && j.runsUnsaved(c.Began) && o.Elapsed < checkpointPatience:
 			return Action{Op: Checkpoint, Job: old.Job}
 		case c.Cancels() && j.live():
 			return Action{Op: Cancel, Job: old.Job}

@@ -70,12 +70,16 @@ func TestLastStateAsksForOneMoreCheckpoint(t *testing.T) {
 		"an earlier checkpoint": {scheduler.Running, 99, 0, Checkpoint},
 		"a fresh one":           {scheduler.Running, 101, 0, Cancel},
 		"a slow one":            {scheduler.Running, 99, checkpointPatience, Cancel},
-		"none so far":           {scheduler.Running, 0, 0, Cancel},
+		"none so far":           {scheduler.Running, 0, 0, Checkpoint},
 		"a failing job":         {scheduler.Restarting, 99, 0, Cancel},
 	} {
 		old := Job{Recorded: true, State: x.state, Checkpointed: x.last > 0, LastCheckpoint: x.last}
 		if a := Decide(c, Observation{Jobs: map[flow.JobID]Job{"a": old}, Elapsed: x.elapsed}); a.Op != x.op {
 			t.Errorf("%s: action %d, want %d", name, a.Op, x.op)
 		}
+	}
+	c.NoCheckpoint = true
+	if a := Decide(c, Observation{Jobs: map[flow.JobID]Job{"a": {Recorded: true, State: scheduler.Running}}}); a.Op != Cancel {
+		t.Errorf("a version whose output is unwanted gets the action %d", a.Op)
 	}
 }

@@ -60,7 +60,7 @@ func NewChanges(d *Dispatcher) *Changes {
 
 // ChangeRequest is a change whose user has the rights for it.
 type ChangeRequest struct {
-	// Change has its ID, Kind, Mode, NoRollback, Subject, User, Request, Timeout, Directory, the ids in Old, and the Claims beside its
+	// Change has its ID, Kind, Mode, NoRollback, NoCheckpoint, Subject, User, Request, Timeout, Directory, the ids in Old, and the Claims beside its
 	// objects.
 	Change metadata.Change
 	Plan   ChangePlan
@@ -274,17 +274,33 @@ func (c *Changes) checkStoppable(x *metadata.Change) error {
 	j, err := c.meta.FindLive(string(id))
 	status, checkpoints := c.env.Jobs.Status(id), OptionsOf(j).Checkpointing
 	switch {
-	case mode == metadata.LastState && checkpoints.OnCancel == checkpoint.DeleteOnCancel && (j.Ended == 0 || j.State == scheduler.Cancelled.String()):
-		return web.Conflictf("job %s deletes its checkpoints when it is cancelled: upgrade it with a savepoint", id)
 	case mode == metadata.LastState && j.Ended != 0:
-		return c.checkNotContinued(x)
+		return cmp.Or(c.checkNotContinued(x), c.checkLeftState(x, j))
 	case err != nil:
 		return err
+	case mode == metadata.LastState && checkpoints.OnCancel == checkpoint.DeleteOnCancel:
+		return web.Conflictf("job %s deletes its checkpoints when it is cancelled: upgrade it with a savepoint", id)
 	case mode == metadata.FromSavepoint && (c.recovery.waits(id) || status.FirstAttempt == 0 && status.Reason != ""): // it has no master
 		return web.Conflictf("job %s cannot take a savepoint now: try again when it runs, or upgrade it with --last-state: %s", id,
 			cmp.Or(status.Reason, j.Reason))
 	case mode == metadata.LastState && checkpoints.Interval == 0 && status.State == scheduler.Running:
 		return web.Conflictf("job %s takes no periodic checkpoints: upgrade it with a savepoint", id)
+	}
+	return nil
+}
+
+// checkLeftState refuses to upgrade the ended job j, unless it has left the newest state of all its versions, and input to read.
+func (c *Changes) checkLeftState(x *metadata.Change, j metadata.Job) error {
+	switch {
+	case j.State == scheduler.Finished.String():
+		return web.Conflictf("job %s has finished, so a new version would have no input: start that as a new job", j.ID)
+	case j.State == scheduler.Cancelled.String() && OptionsOf(j).Checkpointing.OnCancel == checkpoint.DeleteOnCancel:
+		return web.Conflictf("job %s has deleted its checkpoints when it was cancelled: start the new version as a new job", j.ID)
+	}
+	for _, later := range c.meta.Records.JobsIf(func(other *metadata.Job) bool { return len(other.Checkpoints) > 0 }) {
+		if OptionsOf(later).Origin == x.Origin && later.ID != j.ID && later.Submitted > j.Submitted {
+			return web.Conflictf("job %s has continued job %s, and the new version would repeat its output: upgrade %[1]s", later.ID, j.ID)
+		}
 	}
 	return nil
 }

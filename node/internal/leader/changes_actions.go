@@ -120,6 +120,9 @@ func (r *changeRun) start(s *pendingStep) error {
 	}
 	if err == nil && c.Mode == metadata.LastState {
 		c.From, err = r.lastState(c, c.Old[0].Job)
+		if c.From == "" {
+			c.Warnings = append(slices.Clone(c.Warnings), "the old version had no checkpoint, so the new one has started without state")
+		}
 	}
 	if err == nil && c.Bounded {
 		err = r.Tables().CheckWriters(r.Ctx, p)

@@ -41,7 +41,7 @@ type Origins struct {
 
 // OriginsVersion must grow when the strings of an unchanged query change. The Kubernetes operator stores the Origins of a job, and a later
 // release compares them.
-const OriginsVersion = 1
+const OriginsVersion = 2
 
 // Received describes the rows that reach one input of an operator.
 type Received struct {

@@ -18,7 +18,7 @@ import (
 // Its strings do not depend on the names of columns, except in UNNEST. Nor do they depend on where in the plan a filter or a projection
 // is, unless that crosses a union.
 type lineage struct {
-	zone       *time.Location // of the session; nil is UTC
+	zone       string // the zoneName of the session
 	values     map[*logical.Node][]string
 	conditions map[selection][]string
 }
@@ -30,7 +30,7 @@ type selection struct {
 }
 
 func newLineage(zone *time.Location) *lineage {
-	return &lineage{zone: zone, values: map[*logical.Node][]string{}, conditions: map[selection][]string{}}
+	return &lineage{zone: zoneName(zone), values: map[*logical.Node][]string{}, conditions: map[selection][]string{}}
 }
 
 // rendered returns x with the expressions of its input's columns.
@@ -41,31 +41,6 @@ func (l *lineage) rendered(x expr.Expr, input []string) string {
 		}
 		return logical.Field{Lineage: input[column]}, true
 	}).Field.Origin()
-}
-
-// withZone returns a copy of x for rendering, in which the calls that depend on the session's time zone name it.
-func (l *lineage) withZone(x expr.Expr) expr.Expr {
-	c, ok := x.(*expr.Call)
-	if !ok || zoneName(l.zone) == "" {
-		return x
-	}
-	named := *c
-	named.Args = nil
-	for _, a := range c.Args {
-		named.Args = append(named.Args, l.withZone(a))
-	}
-	if c.ReadsZone() {
-		named.Detail += zoneName(l.zone)
-	}
-	return &named
-}
-
-// zoneName is empty for UTC, which is also the zone of a TIMESTAMP.
-func zoneName(zone *time.Location) string {
-	if zone == nil || zone.String() == "UTC" || zone.String() == "Etc/UTC" {
-		return ""
-	}
-	return " in " + zone.String()
 }
 
 // valuesOf returns the expression of each column of n.
@@ -88,12 +63,8 @@ func (l *lineage) valuesOf(n *logical.Node) []string {
 
 // leadingValues returns the expressions of the first columns of n, as far as they are better known than by their origins.
 func (l *lineage) leadingValues(n *logical.Node) []string {
-	if scan := n.Scan(); scan != nil {
-		var read []string
-		for _, c := range scan.Read {
-			read = append(read, n.TableList()+"."+c.Name+c.Metadata)
-		}
-		return l.allRendered(n.Expressions, read)
+	if n.Scan() != nil {
+		return l.allRendered(n.Expressions, columnsRead(n))
 	}
 	if op := logical.OpOf[logical.ValuesOp](n); op != nil && strings.Join(op.Clocks, "") == "" && op.Differs == nil {
 		return constantValues(n, op)
@@ -129,12 +100,12 @@ func (l *lineage) leadingValues(n *logical.Node) []string {
 	return in[:kept]
 }
 
-// timeOfWindows names the time in which the bounds of windows are stored. It is empty for event time in UTC.
-func timeOfWindows(w *logical.Windows) string {
-	if w.Proctime {
-		return " of processing time" + zoneName(w.Zone)
+// columnsRead names the columns that a scan gets from its source.
+func columnsRead(scan *logical.Node) (read []string) {
+	for _, c := range scan.Scan().Read {
+		read = append(read, scan.TableList()+"."+c.Name+c.Metadata)
 	}
-	return zoneName(w.Zone)
+	return read
 }
 
 // constantValues lists the constants in each column of VALUES.

@@ -28,7 +28,7 @@ func (b *builder) storedInputs(n *logical.Node) string {
 		l.Origins.Inputs = append(l.Origins.Inputs, b.lineage.received(n, in))
 	}
 	if n.Scan() != nil {
-		b.lineage.describeScan(n, &l.Origins)
+		b.lineage.describeScan(n, b.of(n).used.watermarks, &l.Origins)
 	} else if sink := logical.OpOf[logical.SinkOp](n); sink != nil {
 		l.Origins.Location = locationOf(sink.Options)
 	}
@@ -42,8 +42,10 @@ func (b *builder) storedInputs(n *logical.Node) string {
 // received describes the rows that n gets from in.
 func (l *lineage) received(n, in *logical.Node) joinedit.Received {
 	r := joinedit.Received{Conditions: l.conditionsOf(in, false), OnChanges: l.conditionsOf(in, true), Retracted: in.Updating}
-	if n.StoresRows() || in.Updating && keepsOutput(n) {
+	if n.StoresRows() {
 		r.Values = l.valuesOf(in)
+	} else if in.Updating && keepsOutput(n) {
+		r.Values = l.writtenValues(in)
 	}
 	if join := n.Join(); n.Kind == logical.KindJoin && join.Kind != opspec.Inner { // it stores which rows have met its conditions
 		r.OnChanges = slices.Concat(r.OnChanges, l.ownConditions(n))
@@ -52,6 +54,21 @@ func (l *lineage) received(n, in *logical.Node) joinedit.Received {
 		r.OnChanges, r.Retracted = nil, false
 	}
 	return r
+}
+
+// writtenValues returns the columns that a sink gets from in, without the casts that only widen them.
+func (l *lineage) writtenValues(in *logical.Node) []string {
+	in = in.SkipAliases()
+	values := slices.Clone(l.valuesOf(in))
+	if logical.OpOf[logical.ProjectOp](in) != nil {
+		below := l.writtenValues(in.Inputs[0])
+		for i, x := range in.Expressions {
+			if column := logical.LosslessColumn(x); column >= 0 {
+				values[i] = below[column]
+			}
+		}
+	}
+	return values
 }
 
 // keepsOutput reports whether n is a sink whose earlier rows are still somewhere.
@@ -87,10 +104,10 @@ func locationOf(options []ast.Option) map[string]string {
 
 // digestOf returns a hash of an option that does not depend on its secrets.
 func digestOf(o ast.Option) string {
-	return logical.ShortHash(o.Key + secret.Hide(o.Key, strings.TrimSuffix(o.Value, "/")))
+	return logical.ShortHash(o.Key + secret.Hide(o.Key, strings.TrimSuffix(strings.TrimPrefix(o.Value, "file://"), "/")))
 }
 
-func (l *lineage) describeScan(n *logical.Node, o *joinedit.Origins) {
+func (l *lineage) describeScan(n *logical.Node, usesWatermarks bool, o *joinedit.Origins) {
 	scan := n.Scan()
 	for _, c := range n.Columns {
 		o.Reads = append(o.Reads, c.Name)
@@ -103,11 +120,8 @@ func (l *lineage) describeScan(n *logical.Node, o *joinedit.Origins) {
 			o.Hints = append(o.Hints, digestOf(option))
 		}
 	}
-	if scan.WatermarkExpr != nil {
-		o.EventTime = l.valuesOf(n)[scan.Rowtime]
-		if n.Columns[scan.Rowtime].Type.Kind == types.TimestampLtz {
-			o.EventTime += " as TIMESTAMP_LTZ"
-		}
+	if scan.WatermarkExpr != nil && usesWatermarks {
+		o.EventTime = l.eventTimeOf(n)
 	}
 }
 
