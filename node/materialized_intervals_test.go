@@ -32,10 +32,13 @@ func TestIntervalsAndDocumentsAreMaintained(t *testing.T) {
 	}
 }
 
-// The dialect cannot read another style, so such intervals stay text. A range has the text of UTC.
-func TestTextOfAnotherStyleOrZoneIsRefused(t *testing.T) {
+func TestSettingsOfTheSourceChangeNoText(t *testing.T) {
 	f := followSource(t, false, "")
 	f.exec("ALTER DATABASE postgres SET IntervalStyle = iso_8601; CREATE TABLE d.v (id int PRIMARY KEY, span interval, stay tstzrange)")
-	f.s.expect("CREATE MATERIALIZED VIEW m AS SELECT DISTINCT span FROM src.d.v", "!for the source's type interval")
+	f.exec("INSERT INTO d.v VALUES (1, '-3 days 2 hours'), (2, '1000000 years')")
+	f.s.expect("CREATE MATERIALIZED VIEW m AS SELECT id, span, span::text AS t FROM src.d.v WHERE span IS NOT NULL", "")
+	f.exec("INSERT INTO d.v VALUES (3, '1 mon')")
+	f.s.await("SELECT t FROM m ORDER BY id", "-3 days +02:00:00 1000000 years 1 mon")
+	f.s.expect("SELECT extract(day FROM span), (SELECT count(span) FROM m) FROM src.d.v WHERE id = 1", "-3|3")
 	f.s.expect("SET TIME ZONE 'Europe/Paris'; SELECT stay::text FROM src.d.v", "!another time zone than UTC")
 }

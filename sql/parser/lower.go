@@ -17,10 +17,13 @@ import (
 type lowering struct {
 	inlinedNodes int // of all calls of stored functions so far
 	*dialect
-	stored  bool          // the query defines a view or a table, so its columns need distinct names
-	repeats int           // how many calls around the current node repeat their arguments
-	with    []ast.CTE     // those in scope
-	from    ast.TableExpr // of the current SELECT, lowered
+	stored  bool // the query defines a view or a table, so its columns need distinct names
+	repeats int  // how many calls around the current node repeat their arguments
+	// dependent counts the expressions and lateral subqueries around the current node. shuffles is the call that random() may be.
+	dependent int
+	shuffles  *ast.Call
+	with      []ast.CTE     // those in scope
+	from      ast.TableExpr // of the current SELECT, lowered
 }
 
 func refuseInDialect(n ast.Node, what string) {
@@ -96,7 +99,12 @@ func (l *lowering) selects(s *ast.Select, order []ast.OrderItem, toClient bool) 
 	l.from = nil
 	s.From = l.table(s.From)
 	l.from = s.From
-	l.order(order)
+	for i := range order {
+		if c, ok := order[i].X.(*ast.Call); ok && l.dependent == 0 {
+			l.shuffles = c
+		}
+		l.order(order[i : i+1])
+	}
 	for i, item := range s.Items {
 		if _, star := item.X.(*ast.Star); !star {
 			name, _ := columnName(item.X)
@@ -233,6 +241,10 @@ func (l *lowering) table(t ast.TableExpr) ast.TableExpr {
 	case *ast.Join:
 		t.L, t.R, t.On = l.table(t.L), l.table(t.R), l.expr(t.On)
 	case *ast.Derived:
+		if t.Lateral {
+			l.dependent++
+			defer func() { l.dependent-- }()
+		}
 		l.query(t.Query, false)
 	case *ast.ValuesTable:
 		l.body(t.Values)
@@ -430,6 +442,8 @@ func (l *lowering) count(x ast.Expr) ast.Expr {
 }
 
 func (l *lowering) expr(x ast.Expr) ast.Expr {
+	l.dependent++
+	defer func() { l.dependent-- }()
 	if condition := l.rowCondition(x); condition != nil {
 		return condition
 	}

@@ -40,9 +40,9 @@ func (l *lowering) arrayOfQuery(c *ast.Call, q *ast.Query) ast.Expr {
 	return operationOf(c, "coalesce", &ast.Subquery{At: c.At, Query: q}, &ast.Literal{At: c.At, Kind: ast.String, Text: "{}"})
 }
 
-// returnsSets reports whether the select list of a lowered query has a set-returning function.
-func returnsSets(s *ast.Select) (yes bool) {
-	syntax.Walk(s.Items, func(n ast.Node) bool {
+// returnsSets reports whether a clause of a lowered query has a set-returning function.
+func returnsSets(clause any) (yes bool) {
+	syntax.Walk(clause, func(n ast.Node) bool {
 		o, ok := n.(*ast.Operation)
 		yes = yes || ok && o.Name == "ELEMENTS"
 		_, query := n.(*ast.Query)

@@ -21,6 +21,14 @@ var arraysOfSets = map[string]string{
 	"generate_series": "SERIES", "generate_subscripts": "SUBSCRIPTS", "regexp_split_to_table": "regexp_split_to_array",
 }
 
+// repeat counts n as a node that repeats its operands, until done is called.
+func (l *lowering) repeat(n ast.Node) (done func()) {
+	if l.repeats++; l.repeats > maxRepeats {
+		refuseInDialect(n, "nesting aggregates, nullif or comparisons of rows so deeply")
+	}
+	return func() { l.repeats-- }
+}
+
 // call lowers a function. An aggregate becomes an operation on those of Flink that it can be computed from.
 func (l *lowering) call(c *ast.Call) ast.Expr {
 	if f := l.inlined[c]; f != nil {
@@ -34,11 +42,10 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		refuseInDialect(c, "this call of "+strings.Join(c.Name.Parts, "."))
 	}
 	if repeating[name] {
-		l.repeats++
-		if l.repeats > maxRepeats {
-			refuseInDialect(c, "nesting aggregates or nullif so deeply")
-		}
-		defer func() { l.repeats-- }()
+		defer l.repeat(c)()
+	}
+	if name == "random" && c != l.shuffles { // elsewhere it may be computed twice, or once for several rows
+		refuseInDialect(c, "random(), except as an item of ORDER BY outside LATERAL and the subqueries of expressions,")
 	}
 	if name == "array" && len(c.Args) == 1 && c.Over == nil && c.Filter == nil && !c.Distinct {
 		if sub, ok := c.Args[0].(*ast.Subquery); ok {

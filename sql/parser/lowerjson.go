@@ -158,8 +158,8 @@ func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
 
 // inputOrder returns the order in which PostgreSQL passes the elements of an array to an aggregate. The binder adds the order of a subquery.
 func (l *lowering) inputOrder(c *ast.Call) []ast.OrderItem {
-	if q, _ := l.onlySubquery(); q != nil && q.OrderBy == nil {
-		if s, ok := q.Body.(*ast.Select); ok && !s.Distinct && returnsSets(s) {
+	if q, _ := l.onlySubquery(); q != nil && !returnsSets(q.OrderBy) {
+		if s, ok := q.Body.(*ast.Select); ok && !s.Distinct && returnsSets(s.Items) {
 			panic(ast.Errorf(c, "%s cannot keep the order of a set-returning function in a select list: move that to FROM", c.Name.Last()))
 		}
 	}

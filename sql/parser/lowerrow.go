@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/sql/ast"
 )
 
@@ -11,7 +13,7 @@ func (l *lowering) rowCondition(x ast.Expr) ast.Expr {
 	switch x := x.(type) {
 	case *ast.Binary:
 		if left, ok := x.L.(*ast.RowExpr); ok && comparesRows[x.Op] {
-			return l.compareRows(x.Op, l.all(left.Items), x.R)
+			return l.compareRows(x.Op, l.fields(left, l.expr), x.R)
 		}
 	case *ast.In:
 		if left, ok := x.X.(*ast.RowExpr); ok && x.Query == nil {
@@ -19,15 +21,12 @@ func (l *lowering) rowCondition(x ast.Expr) ast.Expr {
 				x.List, x.Query = nil, sub.Query
 				return nil
 			}
-			l.all(left.Items)
-			for i, item := range x.List {
-				x.List[i] = l.compareRows("=", left.Items, item)
-			}
-			return negated(balance("OR", x.List), x.Not)
+			l.fields(left, l.expr)
+			return negated(l.rowIn(left, x.List), x.Not)
 		}
 	case *ast.Between:
 		if left, ok := x.X.(*ast.RowExpr); ok && !x.Symmetric {
-			l.all(left.Items)
+			l.fields(left, l.expr)
 			return negated(balance("AND", []ast.Expr{l.compareRows(">=", left.Items, x.Low), l.compareRows("<=", left.Items, x.High)}), x.Not)
 		}
 	case *ast.Is:
@@ -41,6 +40,44 @@ func (l *lowering) rowCondition(x ast.Expr) ast.Expr {
 	return nil
 }
 
+// fields lowers those of a row in place, and returns them. The condition repeats them, so their nesting is limited.
+func (l *lowering) fields(row *ast.RowExpr, lower func(ast.Expr) ast.Expr) []ast.Expr {
+	defer l.repeat(row)()
+	for i, field := range row.Items {
+		row.Items[i] = lower(field)
+	}
+	return row.Items
+}
+
+// rowIn returns left IN (rows). The list of each field is implied, but the planner can look keys up by it, however many rows there are.
+func (l *lowering) rowIn(left *ast.RowExpr, rows []ast.Expr) ast.Expr {
+	var equal, all []ast.Expr
+	for _, row := range rows {
+		equal = append(equal, l.compareRows("=", left.Items, row))
+	}
+	for i, field := range left.Items {
+		in := &ast.In{At: left.At, X: field}
+		for _, row := range rows {
+			in.List = append(in.List, row.(*ast.RowExpr).Items[i])
+		}
+		if !slices.ContainsFunc(in.List, func(x ast.Expr) bool { return !isConstant(x) }) {
+			all = append(all, in)
+		}
+	}
+	return balance("AND", append(all, balance("OR", equal)))
+}
+
+// isConstant reports whether a lowered expression is a literal or a parameter, possibly with a cast.
+func isConstant(x ast.Expr) bool {
+	switch x := x.(type) {
+	case *ast.Literal, *ast.Parameter, *ast.Cast:
+		return true
+	case *ast.Operation:
+		return x.Name == "FLINK"
+	}
+	return false
+}
+
 var comparesRows = map[string]bool{
 	"=": true, "<>": true, "<": true, "<=": true, ">": true, ">=": true, "IS DISTINCT FROM": true, "IS NOT DISTINCT FROM": true,
 }
@@ -48,7 +85,7 @@ var comparesRows = map[string]bool{
 // maxOrderedFields bounds the depth of the condition that compares two rows by their order.
 const maxOrderedFields = 32
 
-// compareRows returns left op right. The fields of left are lowered already.
+// compareRows returns left op right. The fields of left are lowered already, and it lowers those of right in place.
 func (l *lowering) compareRows(op string, left []ast.Expr, right ast.Expr) ast.Expr {
 	row, ok := right.(*ast.RowExpr)
 	if !ok {
@@ -57,10 +94,10 @@ func (l *lowering) compareRows(op string, left []ast.Expr, right ast.Expr) ast.E
 	if len(row.Items) != len(left) || len(left) == 0 {
 		panic(ast.Errorf(right, "the rows have %d and %d fields: they need the same number, and at least one", len(left), len(row.Items)))
 	}
-	fields := make([]ast.Expr, len(left))
 	for i, field := range row.Items {
-		fields[i] = l.compared(likeUUID(field, left[i]))
+		row.Items[i] = likeUUID(field, left[i])
 	}
+	fields := l.fields(row, l.compared)
 	compare := func(op string, i int) ast.Expr { return &ast.Binary{At: row.At, Op: op, L: left[i], R: fields[i]} }
 	if op[0] != '<' && op[0] != '>' || op == "<>" {
 		each := make([]ast.Expr, len(left))

@@ -84,7 +84,7 @@ func newPostgresCatalog(name string, o *connector.Options) (connector.Catalog, e
 		return nil, fmt.Errorf("%q cannot be the name of a replication slot: set 'slot.name' to lower-case letters, digits and underscores", slot)
 	}
 	c.options["database-name"], c.options["slot.name"], c.options["slot.reserved"] = db, slot, slot
-	c.server, c.publication, c.first = postgresServer(o, db), cmp.Or(c.options["debezium.publication.name"], slot), cmp.Or(c.first, "public")
+	c.server, c.publication, c.first = postgresServer(o, db, false), cmp.Or(c.options["debezium.publication.name"], slot), cmp.Or(c.first, "public")
 	c.fixesScale = o.String("numeric.decimals") == "fixed"
 	return c, nil
 }
@@ -140,13 +140,7 @@ func (c *sourceCatalog) Table(schema, name string) (string, error) {
 	t := plan.Tables[0]
 	var parts, key []string
 	for _, column := range t.Columns {
-		text := c.typeText(column.Type) // a migration may drop NOT NULL
-		if !c.mysql && isInterval(column.Type) {
-			if text, err = c.intervalType(); err != nil {
-				return "", err
-			}
-		}
-		parts = append(parts, sqltext.Identifier(column.Name)+" "+text)
+		parts = append(parts, sqltext.Identifier(column.Name)+" "+c.typeText(column.Type)) // a migration may drop NOT NULL
 	}
 	for _, at := range t.Key {
 		key = append(key, sqltext.Identifier(t.Columns[at].Name))
@@ -170,19 +164,8 @@ func (c *sourceCatalog) Options(schema, name string) string {
 	return "WITH (" + strings.Join(list, ", ") + ")"
 }
 
-// isInterval reports whether a type of PostgreSQL is an interval, with any fields and precision.
-func isInterval(own string) bool { return intervalName.MatchString(own) }
-
+// intervalName matches PostgreSQL's type interval, with any fields and precision.
 var intervalName = regexp.MustCompile(`^interval\b[a-z0-9() ]*$`)
-
-// intervalType is the type of an interval in a declaration. PostgreSQL's dialect can read only the server's default style.
-func (c *sourceCatalog) intervalType() (string, error) {
-	style, err := c.names("SELECT current_setting('IntervalStyle')", "")
-	if slices.Contains(style, "postgres") {
-		return types.PostgresInterval, nil
-	}
-	return "STRING", err
-}
 
 // typeText is the type of a column in a declaration.
 func (c *sourceCatalog) typeText(own string) string {
@@ -204,6 +187,9 @@ func typeOf(own string, mysql bool) types.Type {
 		t = dbtypes.Mapper{Pipeline: true}.MySQL(own)
 	}
 	mark := map[string]string{"json": types.PostgresJSON, "jsonb": types.PostgresJSONB}[own]
+	if intervalName.MatchString(own) {
+		mark = types.PostgresInterval
+	}
 	if mark != "" && !mysql {
 		return types.Marked(mark)
 	}

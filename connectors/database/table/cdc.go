@@ -49,7 +49,7 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 	p.pgName, p.shared = db, o.Bool("slot.shared")
 	debezium := o.WithPrefix("debezium.")
 	p.config = database.ChangesConfig{
-		Server: postgresServer(o, db), Publication: debezium["publication.name"],
+		Server: postgresServer(o, db, o.Bool("scan.attached")), Publication: debezium["publication.name"],
 		Slot:         cmp.Or(o.String("slot.name"), debezium["slot.name"], defaultSlot(schema, table)),
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "never",
 	}

@@ -201,9 +201,6 @@ func (p *changesTable) checkType(column, own string) error {
 	if i < 0 || typeOf(own, p.isMySQL()).Nullable().String() == p.columns[i].Type.Nullable().String() {
 		return nil
 	}
-	if isInterval(own) && p.columns[i].Type.Mark() == types.PostgresInterval {
-		return nil
-	}
 	return fmt.Errorf("column %s of %s is now %s, and was copied as %v: compute its readers again with ALTER MATERIALIZED TABLE … AS",
 		column, p.config.Table, own, p.columns[i].Type.Nullable())
 }

@@ -11,16 +11,20 @@ import (
 )
 
 // postgresServer reads the address, the login and the TLS options of a table or a catalog.
-func postgresServer(o *connector.Options, db string) database.Server {
+// The intervals of an attached database always have the style that PostgreSQL's dialect reads. Other tables keep the server's.
+func postgresServer(o *connector.Options, db string, attached bool) database.Server {
 	debezium := o.WithPrefix("debezium.")
 	at := serverOf(o, "postgres", db)
-	tls := url.Values{}
+	parameters := url.Values{}
 	for _, key := range []string{"sslmode", "sslrootcert", "sslcert", "sslkey"} {
 		if v := debezium["database."+key]; v != "" {
-			tls.Set(key, v)
+			parameters.Set(key, v)
 		}
 	}
-	at.RawQuery = tls.Encode()
+	if attached {
+		parameters.Set("IntervalStyle", "postgres")
+	}
+	at.RawQuery = parameters.Encode()
 	return database.Server{URL: at.String()}
 }
 

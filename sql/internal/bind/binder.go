@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"maps"
 	"strings"
 	"time"
 
@@ -56,7 +57,7 @@ func (b *Binder) bind(q *ast.Query, once func(p *pass) error) error {
 		switch now := b.last.needs; {
 		case now.history != n.history:
 		case err != nil: // with all columns the error can say more, and a field of a ROW is found by its name alone
-			b.restart(needs{all: true, history: now.history})
+			b.restart(needs{all: true, history: now.history, onlyVitalOrders: now.onlyVitalOrders})
 			b.last.complete = true
 			return once(b.last)
 		case now.all == n.all && len(now.names) == known:
@@ -66,10 +67,22 @@ func (b *Binder) bind(q *ast.Query, once func(p *pass) error) error {
 }
 
 // Query returns the plan of a query.
-func (b *Binder) Query(q *ast.Query) (n *logical.Node, _ error) {
+func (b *Binder) Query(q *ast.Query) (*logical.Node, error) {
 	if q.RepeatsNames && b.settings.Batch && b.settings.Now != nil { // it is not stored, so no other process plans it
 		b.now = b.settings.Now()
 	}
+	needed := b.last.needs
+	needed.names = maps.Clone(needed.names)
+	n, err := b.query(q)
+	if err != nil && b.last.keepsOrders { // a sort key that cannot be computed must not cost the client its rows
+		needed.onlyVitalOrders = true
+		b.restart(needed)
+		return b.query(q)
+	}
+	return n, err
+}
+
+func (b *Binder) query(q *ast.Query) (n *logical.Node, _ error) {
 	err := b.bind(q, func(p *pass) error {
 		r, err := p.query(q, nil, orderOfFinal)
 		if err == nil {
@@ -169,7 +182,8 @@ type pass struct {
 	// selecting is the SELECT whose FROM is being planned, with its ORDER BY.
 	selecting *ast.Query
 	// orderAsked has the tables whose reader depends on the order of their rows. See inputorder.go.
-	orderAsked map[ast.TableExpr]bool
+	orderAsked  map[ast.TableExpr]bool
+	keepsOrders bool // such a table has an ORDER BY
 	// revised has the subqueries whose joins must not take the state of older releases. See revised.go.
 	revised map[*ast.Query]bool
 	// operands are the tables of the inner joins that are being reordered, planned ahead. See joinorder.go.

@@ -221,15 +221,6 @@ func (p *pass) relation(found *contract.Relation, t *ast.TableRef) (*result, err
 	return &result{node: n, fields: len(n.Columns)}, nil
 }
 
-// cte plans a query of WITH, once.
-func (p *pass) cte(n *named, use orderUse) (*result, error) {
-	return n.plan.plannedOnce(use, func(use orderUse) (*result, error) {
-		defer func(saved *named) { p.with = saved }(p.with)
-		p.with = n.with
-		return p.query(n.cte.Query, nil, use)
-	})
-}
-
 // view plans the query of a view, once for each set of columns that are needed of it.
 func (p *pass) view(v *contract.Relation, t *ast.TableRef) (*result, error) {
 	name := strings.Join(v.Path, ".")

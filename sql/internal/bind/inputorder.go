@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,13 +37,17 @@ func isSortKey(c logical.Field) bool { return strings.HasPrefix(c.Name, sortKeyP
 
 // needsOrder reports whether a query without an ORDER BY must keep the order of its input.
 func (p *pass) needsOrder(use orderUse, limited bool) bool {
-	toClient := use == orderOfFinal && p.Settings.Batch && p.dialect.repeatsNames
+	toClient := use == orderOfFinal && p.Settings.Batch && p.dialect.repeatsNames && !p.needs.onlyVitalOrders
 	return p.dialect.postgres && (limited || toClient || use == orderAsKeys)
 }
 
 // passesOrder reports whether the rows of s come in the order of its FROM.
 func (p *pass) passesOrder(s *ast.Select) bool {
-	return !s.Distinct && s.Qualify == nil && !p.groups(s)
+	sorts := func(c *ast.Call) bool {
+		over, _ := resolved(s, *c.Over) // binding the call reports the error
+		return over.PartitionBy != nil || over.OrderBy != nil
+	}
+	return !s.Distinct && !p.groups(s) && !slices.ContainsFunc(overCalls([]any{s.Items, s.Qualify}, &scope{}), sorts)
 }
 
 // groups reports whether s computes its rows from groups.
@@ -50,15 +55,34 @@ func (p *pass) groups(s *ast.Select) bool {
 	return len(s.GroupBy) > 0 || s.Having != nil || p.aggregating(s)
 }
 
-// readsOrder reports whether the result of a call depends on the order in which its rows arrive.
-func readsOrder(c *ast.Call) bool {
-	switch strings.ToUpper(c.Name.Last()) {
-	case "ARRAY_AGG", "LISTAGG":
-		return c.Over == nil && (len(c.OrderBy) == 0 || c.OrderBy[0].Implied)
-	case "ROW_NUMBER", "LAG", "LEAD", "NTILE":
-		return c.Over != nil
+// inInputOrder returns a copy of c, which is a call of s, that also sorts its rows by input. It returns nil unless the result of c depends
+// on the order in which its rows arrive.
+func (p *pass) inInputOrder(s *ast.Select, c *ast.Call, input []ast.OrderItem) *ast.Call {
+	name, sorted := strings.ToUpper(c.Name.Last()), *c
+	lists := (name == "ARRAY_AGG" || name == "LISTAGG") && (len(c.OrderBy) == 0 || c.OrderBy[0].Implied)
+	if c.Over == nil {
+		if sorted.OrderBy = slices.Concat(input, c.OrderBy); lists {
+			return &sorted
+		}
+		return nil
 	}
-	return false
+	over, err := resolved(s, *c.Over)
+	switch {
+	case err != nil, p.groups(s), over.OrderBy != nil && p.needs.onlyVitalOrders: // binding the call reports the error
+		return nil
+	case slices.Contains([]string{"ROW_NUMBER", "LAG", "LEAD", "NTILE"}, name):
+		over.Frame = nil // they ignore it
+	case name == "RANK", name == "DENSE_RANK", name == "PERCENT_RANK", name == "CUME_DIST":
+		return nil
+	case over.Frame != nil && over.Frame.Rows:
+	case over.OrderBy == nil && over.Frame == nil && (lists || name == "FIRST_VALUE" || name == "LAST_VALUE"):
+		over.Frame = &ast.Frame{Rows: true, Start: ast.Bound{Unbounded: true}, End: ast.Bound{Unbounded: true, Following: true}}
+	default:
+		return nil
+	}
+	over.Window, over.OrderBy = "", slices.Concat(over.OrderBy, input)
+	sorted.Over = &over
+	return &sorted
 }
 
 // askForOrder makes the FROM of s return its sort keys, if it is one table and s needs them. forResult says that the rows of s must have
@@ -75,7 +99,7 @@ func (p *pass) askForOrder(s *ast.Select, order []ast.OrderItem, forResult bool)
 	needed := forResult
 	syntax.Walk([]any{s.Items, s.Having, s.Qualify, order}, func(n ast.Node) bool {
 		c, ok := n.(*ast.Call)
-		needed = needed || ok && readsOrder(c)
+		needed = needed || ok && p.inInputOrder(s, c, nil) != nil
 		_, subquery := n.(*ast.Query)
 		return !needed && !subquery
 	})
@@ -112,6 +136,29 @@ func (s *sharedPlan) plannedOnce(use orderUse, plan func(orderUse) (*result, err
 	return s.plain, err
 }
 
+// cte plans a query of WITH. All its readers must see the same rows, also if a LIMIT chooses among equal ones. So if any of them needs its
+// sort keys, all get that plan. A name in p.needs records that, which repeats the pass if another reader came first.
+func (p *pass) cte(n *named, use orderUse) (*result, error) {
+	sorted, planned := fmt.Sprint("\x00order of ", n.cte.Name, n.cte.Pos()), use
+	if p.needs.names[sorted] {
+		planned = orderAsKeys
+	}
+	q, err := n.plan.plannedOnce(planned, func(use orderUse) (*result, error) {
+		defer func(saved *named) { p.with = saved }(p.with)
+		p.with = n.with
+		return p.query(n.cte.Query, nil, use)
+	})
+	switch {
+	case err != nil || q.order == nil:
+	case use != orderAsKeys:
+		q = new(*q)
+		q.order = nil
+	case p.needs.names != nil:
+		p.needs.names[sorted] = true
+	}
+	return q, err
+}
+
 // withSortKeys adds the sort keys of q to r, which is q as a table.
 func (p *pass) withSortKeys(r rel, q *result) rel {
 	columns, l := logical.UpTo(q.fields), &r.scope.leaves[0]
@@ -133,7 +180,18 @@ func (p *pass) inheritOrder(s *ast.Select, order []ast.OrderItem, forResult bool
 	if i < 0 {
 		return order
 	}
-	add := p.inOrder(s, sc.leaves[i].order)
+	var add func(e ast.Expr) ast.Expr
+	add = func(e ast.Expr) ast.Expr {
+		c, _ := e.(*ast.Call)
+		if c != nil {
+			c = p.inInputOrder(s, c, sc.leaves[i].order)
+		}
+		if c == nil {
+			return nil
+		}
+		syntax.ReplaceIn(&c.Args, add)
+		return c
+	}
 	for _, part := range []any{&s.Items, &s.Having, &s.Qualify, &order} {
 		syntax.ReplaceIn(part, add)
 	}
@@ -141,30 +199,4 @@ func (p *pass) inheritOrder(s *ast.Select, order []ast.OrderItem, forResult bool
 		return sc.leaves[i].order
 	}
 	return order
-}
-
-// inOrder returns a function for syntax.Replace, which adds the order of the input to the calls of s that depend on it.
-func (p *pass) inOrder(s *ast.Select, input []ast.OrderItem) func(ast.Expr) ast.Expr {
-	grouped := p.groups(s)
-	var add func(e ast.Expr) ast.Expr
-	add = func(e ast.Expr) ast.Expr {
-		c, ok := e.(*ast.Call)
-		if !ok || !readsOrder(c) {
-			return nil
-		}
-		sorted := *c
-		if c.Over == nil {
-			sorted.OrderBy = slices.Concat(input, c.OrderBy)
-			return &sorted
-		}
-		syntax.ReplaceIn(&sorted.Args, add)
-		over, err := resolved(s, *c.Over)
-		if err != nil || grouped { // binding the call reports the error, and groups have no order
-			return &sorted
-		}
-		over.Window, over.Frame, over.OrderBy = "", nil, slices.Concat(over.OrderBy, input) // these functions ignore the frame
-		sorted.Over = &over
-		return &sorted
-	}
-	return add
 }

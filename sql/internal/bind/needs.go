@@ -15,6 +15,8 @@ type needs struct {
 	names map[string]bool
 	// history says that the changes of a table matter, also in batch mode.
 	history bool
+	// onlyVitalOrders says that the order of a subquery is kept only where it chooses rows or values. See inputorder.go.
+	onlyVitalOrders bool
 }
 
 // of adds what a query names. whole says that all of its columns are seen, so that SELECT * means every one.

@@ -107,8 +107,11 @@ func (p *pass) attempt(q *ast.Query, outer *scope, use orderUse) (*result, error
 		whole.Offset, whole.Limit = q.Offset, q.Limit
 		return p.attempt(&whole, outer, use)
 	}
-	if use == orderAsKeys && q.OrderBy != nil && !p.standardizesForReader("ORDER BY in a subquery") {
-		use = orderUnused
+	if use == orderAsKeys && q.OrderBy != nil {
+		p.keepsOrders = true
+		if !p.standardizesForReader("ORDER BY in a subquery") {
+			use = orderUnused
+		}
 	}
 	r, keys, err := p.unsorted(q, outer, use, limited)
 	if err != nil {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -31,6 +32,8 @@ type value struct {
 	// argument is set for a parameter without a cast that is passed as a string. It may stand for JSON.
 	argument bool
 	spelled  bool
+	// printed is the column from which an interval was read. It serves where the text is enough, also for a value that is out of range.
+	printed expr.Expr
 	// scale is the most decimals of a numeric. varies says that some values have fewer, and vague that x does not tell how many.
 	scale         int
 	varies, vague bool
@@ -149,7 +152,7 @@ func (b *binder) own(e ast.Expr) value {
 		if x.kind == types.Row {
 			b.fail("IS NULL of a row is not supported in PostgreSQL's dialect: test one of its fields")
 		}
-		return b.of(b.flink(&ast.Is{X: hole(0), Not: e.Not, What: e.What}, x.x))
+		return b.of(b.flink(&ast.Is{X: hole(0), Not: e.Not, What: e.What}, cmp.Or(x.printed, x.x)))
 	}
 	return b.operation(e.(*ast.Operation))
 }
@@ -167,7 +170,9 @@ func (b *binder) of(x expr.Expr) value {
 	case t.IsTimestamp() && t.Nanos():
 		x = b.flinkCast(x, types.Of(t.Kind))
 	case t.Mark() == types.PostgresInterval:
-		return b.convert(value{x: x, kind: types.Varchar}, intervalKind)
+		v := b.convert(value{x: x, kind: types.Varchar}, intervalKind)
+		v.printed = x
+		return v
 	case t.IsInterval():
 		b.fail("a column of type %v is not supported in PostgreSQL's dialect", t.Nullable())
 	case t.Kind == types.Decimal:
@@ -183,7 +188,7 @@ func (b *binder) argument(x expr.Expr) value {
 	if v.kind == jsonbKind { // it has the client's text, and not yet the normal form
 		return b.convert(b.retyped(v, text), jsonbKind)
 	}
-	v.argument = v.kind == types.Varchar
+	v.argument, v.printed = v.kind == types.Varchar, nil
 	return v
 }
 
@@ -197,6 +202,8 @@ func (b *binder) settle(v value) expr.Expr {
 		v = b.spell(v)
 	}
 	switch {
+	case v.printed != nil:
+		return v.printed
 	case v.kind == intervalKind:
 		return b.call("interval", types.Marked(types.PostgresInterval), printInterval, v.x)
 	case isFloating(v.kind):
