@@ -93,3 +93,28 @@ func TestPrepare(t *testing.T) {
 		t.Fatalf("savepoint %s: %+v, %v", savepoint, newest, err)
 	}
 }
+
+// The operator sends the graph of the previous version.
+func TestPrepareRefusesStateThatDoesNotFit(t *testing.T) {
+	a := startAlone(t.Context(), t, nil)
+	const tables = `CREATE TABLE t (n INT, x TIMESTAMP(3), y TIMESTAMP(3), WATERMARK FOR x AS x) WITH ('connector' = 'datagen');
+		CREATE TABLE o (c BIGINT) WITH ('connector' = 'blackhole');`
+	for _, c := range []struct{ query, old, now, want string }{
+		{"SELECT SUM(c) FROM (SELECT COUNT(*) AS c FROM t GROUP BY n) WHERE c > 1", "c > 1", "c > 2", "updates and deletes of earlier rows"},
+		{"SELECT COUNT(*) OVER (ORDER BY x) FROM t", "x TIMESTAMP(3)", "x AS y", "would be late"},
+	} {
+		script := tables + "INSERT INTO o " + c.query
+		before, err := a.Prepare(t.Context(), web.Preparation{Kind: web.SQLJob, Text: script})
+		if err != nil {
+			t.Fatal(err)
+		}
+		edited := web.Preparation{Kind: web.SQLJob, Text: strings.Replace(script, c.old, c.now, 1), Previous: before.Description}
+		if _, err := a.Prepare(t.Context(), edited); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("got %v, want %q", err, c.want)
+		}
+		edited.Submission.AllowNonRestored = true
+		if out, err := a.Prepare(t.Context(), edited); err != nil || !strings.Contains(strings.Join(out.Notes, " "), c.want) {
+			t.Errorf("with allowNonRestoredState: %q, %v", out.Notes, err)
+		}
+	}
+}
