@@ -30,7 +30,8 @@ func TestLastStateRepairsAFailedJob(t *testing.T) {
 		r.addRow()
 		r.last().await("the job has failed", func() bool { return r.last().state(string(old.ID)) == "FAILED" })
 		r.cli(3, "add --last-state", "sql", "-e", script("n > 0"), "--upgrade", "copy")
-		r.cli(1, "stays FAILED: state would be", "sql", "-e", strings.Replace(script("n > 0"), "COUNT(*)", "SUM(1)", 1), "--upgrade", "copy", "--last-state")
+		summed := strings.Replace(script("n > 0"), "COUNT(*)", "SUM(1)", 1)
+		r.cli(1, "stays FAILED: state would be", "sql", "-e", summed, "--upgrade", "copy", "--last-state")
 		renamed := strings.ReplaceAll(script("n > 0"), " copied ", " other ")
 		r.cli(1, "would lose the rows", "sql", "-e", renamed, "--upgrade", "copy", "--last-state", "--allow-non-restored-state")
 		renamed = strings.ReplaceAll(script("n > 0"), " nowhere ", " other ") // that sink does not commit
@@ -50,7 +51,8 @@ func TestUpgradeFollowsAMovedInput(t *testing.T) {
 		r, dir := newChangeRig(t, 1), t.TempDir()
 		script := func(path string) string {
 			return `SET 'pipeline.name' = 'moved'; CREATE TABLE nowhere (n INT) WITH ('connector' = 'blackhole'); CREATE TABLE input (n INT) WITH
-				('connector' = 'filesystem', 'format' = 'csv', 'source.monitor-interval' = '1 s', 'path' = '` + path + `'); INSERT INTO nowhere TABLE input`
+				('connector' = 'filesystem', 'format' = 'csv', 'source.monitor-interval' = '1 s', 'path' = '` + path + `');
+				INSERT INTO nowhere TABLE input`
 		}
 		r.cli(0, "", "sql", "-e", script(dir))
 		r.settled()

@@ -13,7 +13,8 @@ func TestIntervalsAndDocumentsAreMaintained(t *testing.T) {
 		CREATE TABLE d.v (id int PRIMARY KEY, k int, span interval(3), doc jsonb, ref uuid DEFAULT gen_random_uuid(), m mood DEFAULT 'glad');
 		INSERT INTO d.v VALUES (1, 1, '1 day', '1'), (2, 1, '24 hours', '1.0'), (3, 2, '-1 mon +3 days 00:00:00.5', '[1]'), (4, 3, NULL, NULL)`)
 	all := f.follow("SELECT * FROM d.v")
-	f.follow("SELECT k, sum(span) AS s, avg(span) AS a, extract(epoch FROM max(span))::int AS m, count(DISTINCT span) AS n FROM d.v GROUP BY k")
+	f.follow("SELECT k, sum(span) AS s, avg(span) AS a, extract(epoch FROM max(span))::int AS m, " +
+		"count(DISTINCT span) AS n FROM d.v GROUP BY k")
 	f.follow("SELECT min(id) AS id, count(*) AS n FROM d.v GROUP BY doc")
 	f.follow("SELECT min(id) AS id, extract(epoch FROM span)::int AS seconds FROM d.v WHERE span < '2 days' GROUP BY span")
 	f.after("INSERT INTO d.v VALUES (5, 2, '2 years -04:00', '[1.00]')", "DELETE FROM d.v WHERE id = 1", "UPDATE d.v SET span = -span, k = 3")

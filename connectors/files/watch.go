@@ -70,7 +70,8 @@ func (t taken) suffix() string {
 	return fmt.Sprintf("#%d", t.turn)
 }
 
-// watch makes splits of new files, and of the new lines of known ones. Without the option Watch, this is the last look, and waits for nothing.
+// watch makes splits of new files, and of the new lines of known ones. Without the option Watch, this is the last look, and waits
+// for nothing.
 func (e *enumerator) watch(ctx context.Context, all []found) (fresh []connectors.Split, err error) {
 	next, wait := map[string]taken{}, map[string]waiting{}
 	var news []found

@@ -31,8 +31,8 @@ func (s *session) replacedJob(name string, how upgradeFlags) (web.Job, error) {
 	return s.Job(s.ctx, found.ID)
 }
 
-// refuseDroppedSinks returns an error if next lacks a sink of old that commits. Only a savepoint makes such a sink publish all its rows, and
-// the new version would not read those of the last checkpoint again.
+// refuseDroppedSinks returns an error if next lacks a sink of old that commits. Only a savepoint makes such a sink publish all its rows,
+// and the new version would not read those of the last checkpoint again.
 func (s *session) refuseDroppedSinks(old web.Job, next web.Submission) error {
 	if !next.AllowNonRestored || old.State == "STOPPED" {
 		return nil

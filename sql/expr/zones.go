@@ -71,7 +71,9 @@ func (c zoneCache) of(r *row, i int) *time.Location {
 }
 
 // zoneNeutral are the functions of Flink's dialect that treat a TIMESTAMP_LTZ as an instant.
-var zoneNeutral = []string{"=", "<>", "<", "<=", ">", ">=", "+", "-", "IS NULL", "IS NOT NULL", "CASE", "COALESCE", "IN", "GREATEST", "LEAST"}
+var zoneNeutral = []string{
+	"=", "<>", "<", "<=", ">", ">=", "+", "-", "IS NULL", "IS NOT NULL", "CASE", "COALESCE", "IN", "GREATEST", "LEAST",
+}
 
 // ReadsZone reports whether the result of c may depend on the session's time zone, apart from its arguments. In doubt it reports true.
 func (c *Call) ReadsZone() bool {

@@ -23,7 +23,8 @@ var arraysOfSets = map[string]string{
 
 // repeat counts n as a node that repeats its operands, until done is called.
 func (l *lowering) repeat(n ast.Node) (done func()) {
-	if l.repeats++; l.repeats > maxRepeats {
+	l.repeats++
+	if l.repeats > maxRepeats {
 		refuseInDialect(n, "nesting aggregates, nullif or comparisons of rows so deeply")
 	}
 	return func() { l.repeats-- }

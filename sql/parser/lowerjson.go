@@ -156,7 +156,8 @@ func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
 	return x
 }
 
-// inputOrder returns the order in which PostgreSQL passes the elements of an array to an aggregate. The binder adds the order of a subquery.
+// inputOrder returns the order in which PostgreSQL passes the elements of an array to an aggregate. The binder adds the order of a
+// subquery.
 func (l *lowering) inputOrder(c *ast.Call) []ast.OrderItem {
 	if q, _ := l.onlySubquery(); q != nil && !returnsSets(q.OrderBy) {
 		if s, ok := q.Body.(*ast.Select); ok && !s.Distinct && returnsSets(s.Items) {

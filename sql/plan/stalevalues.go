@@ -16,7 +16,8 @@ const fromScratch = "an update or a delete of an earlier row may not undo it: fo
 
 // note adds a note on earlier rows. unsound says that later changes of those rows give wrong results.
 func (c *Change) note(text string, unsound bool) {
-	if c.Unsound = c.Unsound || unsound; !slices.Contains(c.Notes, text) {
+	c.Unsound = c.Unsound || unsound
+	if !slices.Contains(c.Notes, text) {
 		c.Notes = append(c.Notes, text)
 	}
 }

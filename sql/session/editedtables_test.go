@@ -21,8 +21,9 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 		instant = columns + "at AS TO_TIMESTAMP_LTZ(ms, 3), WATERMARK FOR `at` AS `at`" + files
 		out     = "CREATE TABLE w (k BIGINT, v BIGINT) WITH ('connector' = 'filesystem', 'format' = 'debezium-json', 'path' = 'DIR/o');"
 		insert  = out + "INSERT INTO w "
-		windows = insert + "SELECT k, SUM(v) FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(TIME), INTERVAL '1' HOUR)) GROUP BY k, window_start, window_end"
-		hinted  = "SELECT k, v FROM s /*+ OPTIONS('source.monitor-interval' = '9 s') */"
+		windows = insert + "SELECT k, SUM(v) FROM TABLE(TUMBLE(TABLE s, DESCRIPTOR(TIME), INTERVAL '1' HOUR)) " +
+			"GROUP BY k, window_start, window_end"
+		hinted = "SELECT k, v FROM s /*+ OPTIONS('source.monitor-interval' = '9 s') */"
 	)
 	windowsBy := func(column string) string { return strings.Replace(windows, "(TIME)", "("+column+")", 1) }
 	dir := t.TempDir()
@@ -36,8 +37,10 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 			columns + "n INT {|, WATERMARK FOR ts AS ts}" + files + insert + "SELECT k, SUM(v) OVER (PARTITION BY k ORDER BY ts) FROM s",
 			"lost", "reset",
 		},
-		"the zone of windows":       {berlin + instant + windowsBy("`at`"), "lost", "reset"},
-		"the zone of plain windows": {berlin + instant + strings.Replace(windowsBy("`at`"), "SUM(v)", "SUM(v) + GROUPING(k)", 1), "lost", "reset"},
+		"the zone of windows": {berlin + instant + windowsBy("`at`"), "lost", "reset"},
+		"the zone of plain windows": {
+			berlin + instant + strings.Replace(windowsBy("`at`"), "SUM(v)", "SUM(v) + GROUPING(k)", 1), "lost", "reset",
+		},
 		"the zone of a key":         {berlin + instant + insert + "SELECT 1, SUM(v) FROM s GROUP BY CAST(`at` AS DATE)", "lost", "reset"},
 		"a zone that nothing reads": {berlin + instant + insert + "SELECT k, COUNT(*) FROM s GROUP BY k, `at`", "kept", ""},
 		"the zone of local windows": {berlin + plain + windowsBy("ts"), "kept", ""},
@@ -56,7 +59,8 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 		"another name of the zone": {"SET 'table.local-time-zone' = 'Asia/{Calcutta|Kolkata}';" + instant + windowsBy("`at`"), "kept", ""},
 		"summer time":              {"SET 'table.local-time-zone' = '{UTC|Europe/London}';" + instant + windowsBy("`at`"), "lost", "reset"},
 		"a wider column in the target": {
-			plain + strings.Replace(insert, "k BIGINT, v BIGINT", "{k INT, v INT|v BIGINT, k INT}", 1) + "SELECT {k, MAX(v)|MAX(v), k} FROM s GROUP BY k",
+			plain + strings.Replace(insert, "k BIGINT, v BIGINT", "{k INT, v INT|v BIGINT, k INT}", 1) +
+				"SELECT {k, MAX(v)|MAX(v), k} FROM s GROUP BY k",
 			"kept", "",
 		},
 		"a wider interval": {
@@ -64,7 +68,8 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 			"kept", "only within the old interval",
 		},
 		"deletes before Top-N": {
-			strings.Replace(plain, "'json'", "'{|debezium-}json'", 1) + insert + "SELECT k, v FROM s ORDER BY v LIMIT 2", "unsound", "had only inserts",
+			strings.Replace(plain, "'json'", "'{|debezium-}json'", 1) + insert + "SELECT k, v FROM s ORDER BY v LIMIT 2",
+			"unsound", "had only inserts",
 		},
 		"another bounded input": {
 			"CREATE TABLE s (k INT, v INT) WITH ('connector' = 'filesystem', 'format' = 'json', 'path' = 'DIR/{a|b}');" + insert + "TABLE s",
@@ -76,12 +81,15 @@ func TestEditsOfTimesAndLocations(t *testing.T) {
 		"another target": {
 			plain + strings.Replace(insert, "DIR/o", "DIR/{o|p}", 1) + "SELECT k, SUM(v) FROM s GROUP BY k", "kept", "lacks the earlier rows",
 		},
-		"another value in the target": {plain + insert + "SELECT k, SUM(v) {|* 100} FROM s GROUP BY k", "kept", "earlier rows keep the values of"},
+		"another value in the target": {
+			plain + insert + "SELECT k, SUM(v) {|* 100} FROM s GROUP BY k", "kept", "earlier rows keep the values of",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			script := strings.NewReplacer("DIR", dir, " at AS", " `at` AS").Replace(c.script)
 			changes := compareScripts(t, chooseVersion(script, 0), chooseVersion(script, 1))
-			if text := changes.String(); stateAfter(changes) != c.state || !strings.Contains(text, c.says) || c.says == "" && strings.Contains(text, "  earlier") {
+			text := changes.String()
+			if stateAfter(changes) != c.state || !strings.Contains(text, c.says) || c.says == "" && strings.Contains(text, "  earlier") {
 				t.Errorf("the state is %s, want %s and %q:\n%s", stateAfter(changes), c.state, c.says, changes)
 			}
 		})

@@ -84,7 +84,8 @@ func newPostgresCatalog(name string, o *connector.Options) (connector.Catalog, e
 		return nil, fmt.Errorf("%q cannot be the name of a replication slot: set 'slot.name' to lower-case letters, digits and underscores", slot)
 	}
 	c.options["database-name"], c.options["slot.name"], c.options["slot.reserved"] = db, slot, slot
-	c.server, c.publication, c.first = postgresServer(o, db, false), cmp.Or(c.options["debezium.publication.name"], slot), cmp.Or(c.first, "public")
+	c.server, c.first = postgresServer(o, db, false), cmp.Or(c.first, "public")
+	c.publication = cmp.Or(c.options["debezium.publication.name"], slot)
 	c.fixesScale = o.String("numeric.decimals") == "fixed"
 	return c, nil
 }

@@ -61,7 +61,8 @@ func (p *pass) inInputOrder(s *ast.Select, c *ast.Call, input []ast.OrderItem) *
 	name, sorted := strings.ToUpper(c.Name.Last()), *c
 	lists := (name == "ARRAY_AGG" || name == "LISTAGG") && (len(c.OrderBy) == 0 || c.OrderBy[0].Implied)
 	if c.Over == nil {
-		if sorted.OrderBy = slices.Concat(input, c.OrderBy); lists {
+		if lists {
+			sorted.OrderBy = slices.Concat(input, c.OrderBy)
 			return &sorted
 		}
 		return nil

@@ -117,7 +117,8 @@ func (p *pass) attempt(q *ast.Query, outer *scope, use orderUse) (*result, error
 	if err != nil {
 		return nil, err
 	}
-	if r.order = nil; use == orderAsKeys {
+	r.order = nil
+	if use == orderAsKeys {
 		r.order = keys
 	}
 	if !limited && (keys == nil || use != orderOfFinal) {

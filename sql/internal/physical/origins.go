@@ -86,7 +86,8 @@ func connectorOf(options []ast.Option) string {
 	return ""
 }
 
-// locatingOptions are the options of connectors that say which data a table is. They lack the addresses of servers, which a failover changes.
+// locatingOptions are the options of connectors that say which data a table is. They lack the addresses of servers, which a failover
+// changes.
 var locatingOptions = []string{
 	"connector", "path", "database-name", "schema-name", "table-name", "catalog-database", "catalog-table", "topic", "topic-pattern", "index",
 	"database", "collection", "stream", "stream.arn", "queue",

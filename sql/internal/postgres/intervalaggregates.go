@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file lets the engine's aggregates compute those of intervals. For a sum, the three parts of an interval are packed into the digits of
-// one DECIMAL. For min and max, its text gets a prefix that sorts by its length.
+// This file lets the engine's aggregates compute those of intervals. For a sum, the three parts of an interval are packed into the digits
+// of one DECIMAL. For min and max, its text gets a prefix that sorts by its length.
 
 // packedMark is in the field Interval of a DECIMAL that holds an interval, or a sum of those.
 const packedMark = "packed interval"
