@@ -69,7 +69,8 @@ func (r *Restore) inFormat(format string, f *SnapshotFile, s Section, body []byt
 func migration(written, read string) (*schema.Migration, error) {
 	m, err := schema.NewMigration(written, codec.Whole(read))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w\ngo back to the old type, or convert or drop the state with package savepoint", ErrOtherType, err)
+		return nil, fmt.Errorf("%w: %w\ngo back to the old type, or convert or drop the state with package savepoint; to start the operator "+
+			"without its state, give it a new UID and allow non-restored state", ErrOtherType, err)
 	}
 	return m, nil
 }

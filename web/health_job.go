@@ -189,6 +189,10 @@ func stateFinding(j *Job) *Finding {
 		reason = cmp.Or(reason, j.Failures[0].Cause)
 	}
 	_, more, _ := strings.Cut(reason, "\n")
+	if j.State == "CANCELLING" || j.State == "FAILING" {
+		more = strings.TrimSpace(more + "\nA function of the job may be blocked, which a thread dump of its node shows. " +
+			"After task.cancellation.timeout, the process that runs it is killed.")
+	}
 	return &Finding{Kind: failed, More: more, Since: j.Changed, Page: "failures",
 		Text: strings.TrimSpace(fmt.Sprintf("This job is not running: it is %s. %s", stateWords(j.State), errorLine(reason)))}
 }

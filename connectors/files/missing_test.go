@@ -100,6 +100,25 @@ func testEmptyAndFailedListings(t *testing.T) {
 	}
 }
 
+func TestRewrittenFileIsLogged(t *testing.T) {
+	for _, rotates := range []bool{false, true} {
+		dir := t.TempDir()
+		path := put(t, dir, "a.log", "1\n2\n")
+		w := watch(t, path)
+		var log bytes.Buffer
+		w.e.(connectors.LogSetter).SetLog(slog.New(slog.NewTextHandler(&log, nil)))
+		w.look(2, "1", "2")
+		if rotates {
+			must(t, os.Rename(path, path+".1"))
+		}
+		put(t, dir, "a.log", "1\n3\n4\n")
+		w.look(2, "1", "3", "4")
+		if strings.Contains(log.String(), "was rewritten") == rotates {
+			t.Errorf("rotated: %v, and the log is %q", rotates, &log)
+		}
+	}
+}
+
 func TestMissingFilesAreForgotten(t *testing.T) {
 	a := missingFiles{now: 1}
 	a.update("in", 0, map[string]taken{"a": {}}, nil)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/filesystem"
@@ -61,6 +62,7 @@ type lost struct {
 	taken
 	name     string
 	replaced bool // by another file, or by nothing in the same one
+	rotated  bool // its content is under a name that path does not stand for
 }
 
 func (t taken) suffix() string {
@@ -99,7 +101,7 @@ func (e *enumerator) watch(ctx context.Context, all []found) (fresh []connectors
 				return nil, err
 			}
 		default:
-			news, gone = append(news, f), append(gone, lost{t, f.name, true})
+			news, gone = append(news, f), append(gone, lost{taken: t, name: f.name, replaced: true})
 		}
 	}
 	absent := map[string]taken{}
@@ -138,9 +140,18 @@ func (e *enumerator) watch(ctx context.Context, all []found) (fresh []connectors
 	if e.failed != nil {
 		return nil, e.failed
 	}
+	e.warnOfReplaced(gone)
 	e.taken, e.waiting = next, wait
 	e.missing.update(e.path, len(all), absent, next)
 	return fresh, nil
+}
+
+// warnOfReplaced logs a file that has other content now, unless the old content was found under another name, as after a rotation.
+func (e *enumerator) warnOfReplaced(gone []lost) {
+	i := slices.IndexFunc(gone, func(l lost) bool { return l.replaced && !l.rotated })
+	if i >= 0 {
+		e.missing.warn("a watched file was rewritten, and is read again from its start, which repeats its old rows", "file", gone[i].name)
+	}
 }
 
 // continues reports whether f starts with what was read of t. If f cannot be read, that is no sign of another file, and the discovery
@@ -171,11 +182,12 @@ func renamed(f found, gone []lost) (int, error) {
 
 // follow reads on in files that were renamed to something that path does not stand for, until they are still.
 func (e *enumerator) follow(fresh []connectors.Split, gone []lost, next map[string]taken) ([]connectors.Split, error) {
-	for _, l := range gone {
+	for i, l := range gone {
 		name, err := rotated(l.name, l.size, l.print)
 		if err != nil {
 			return nil, err
 		}
+		gone[i].rotated = name != ""
 		if _, known := next[name]; known || name == "" || l.still > settledLooks {
 			continue
 		}

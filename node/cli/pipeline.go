@@ -164,6 +164,7 @@ func pipelineReloadCommand() *cobra.Command {
 		Long: "Copy a table of a running pipeline again. Readers see its old rows until the new ones are there. TABLE is a name that\n" +
 			"node pipeline status shows. The job restarts from a new checkpoint, as in a rescale, and keeps its id.\n" +
 			"The command returns when the copy has begun. It takes turns with the changes of the other tables.\n" +
+			"An archive loses the rows that its source no longer has.\n" +
 			"Tables that share a target are copied together, and the target loses the rows of those that no longer feed it.",
 	}
 	return clusterCommand(c, "", func(s *session, args []string) error {
@@ -269,6 +270,16 @@ func differenceText(d web.RowDifference) string {
 	return fmt.Sprintf("%d in the source, %d in the target", d.SourceRows, d.TargetRows)
 }
 
+// reloadRisk warns that a new copy removes the rows that only a target has. An archive keeps such rows on purpose.
+func reloadRisk(all []web.TableComparison) string {
+	for _, c := range all {
+		if c.TargetRows > c.SourceRows || slices.ContainsFunc(c.Differences, func(d web.RowDifference) bool { return d.SourceRows == 0 }) {
+			return ", and removes the rows that only its target has: an archive keeps those on purpose, and they may exist nowhere else"
+		}
+	}
+	return ""
+}
+
 // verdict returns an error unless all targets are equal to their sources.
 func verdict(job string, all []web.TableComparison) error {
 	differing, skipped := 0, 0
@@ -281,8 +292,8 @@ func verdict(job string, all []web.TableComparison) error {
 	}
 	switch {
 	case differing > 0:
-		return fmt.Errorf("of %d tables, %d differ and %d were not compared; node pipeline reload %s TABLE copies one again",
-			len(all), differing, skipped, job)
+		return fmt.Errorf("of %d tables, %d differ and %d were not compared; node pipeline reload %s TABLE copies one again%s",
+			len(all), differing, skipped, job, reloadRisk(all))
 	case skipped > 0:
 		return fmt.Errorf("of %d tables, %d were not compared", len(all), skipped)
 	}

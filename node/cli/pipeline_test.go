@@ -15,3 +15,12 @@ func TestOnlyWholeComparisonsAreEqual(t *testing.T) {
 		}
 	}
 }
+
+func TestVerifyWarnsThatAReloadRemovesRows(t *testing.T) {
+	for d, warns := range map[web.RowDifference]bool{{TargetRows: 1}: true, {SourceRows: 1}: false, {SourceRows: 1, TargetRows: 1}: false} {
+		err := verdict("j", []web.TableComparison{{Differing: 1, Differences: []web.RowDifference{d}}})
+		if err == nil || strings.Contains(err.Error(), "archive") != warns {
+			t.Errorf("%+v gives %v", d, err)
+		}
+	}
+}

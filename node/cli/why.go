@@ -60,6 +60,10 @@ func whySubject(all *web.ClusterHealth, name string) (table *web.TableHealth, jo
 			return nil, all.Jobs[j].Name
 		}
 	}
+	isJob := slices.ContainsFunc(all.Jobs, func(j web.JobHealth) bool { return sqlJobName(j.Name) == name })
+	if meant := tablesNamed(all.Tables, name, anyJob); len(meant) == 1 && !isJob { // the name lacks the table's database
+		return &meant[0], ""
+	}
 	return nil, name
 }
 

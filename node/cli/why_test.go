@@ -23,3 +23,14 @@ func TestWhyFitsTheTerminal(t *testing.T) {
 		t.Error("the output to a pipe is wrapped")
 	}
 }
+
+func TestWhyFindsATableOfAnotherDatabase(t *testing.T) {
+	all := web.ClusterHealth{Tables: []web.TableHealth{{Name: "default_catalog.marts.spend", ShortName: "marts.spend"}}}
+	if table, job := whySubject(&all, "spend"); table == nil {
+		t.Errorf("the name stands for the job %q, whose health is not that of the table", job)
+	}
+	all.Tables = append(all.Tables, web.TableHealth{Name: "default_catalog.other.spend", ShortName: "other.spend"})
+	if table, _ := whySubject(&all, "spend"); table != nil {
+		t.Errorf("an ambiguous name stands for %s", table.Name)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -40,6 +41,9 @@ func (f *follower) logEnd(ctx context.Context) (capture.Place, error) {
 	return capture.Place{Offset: dbserver.ToNumber(rows[0][0])}, nil
 }
 
+// slowSlot is how long the creation of a slot may take without a warning.
+const slowSlot = 10 * time.Second
+
 // findSlot creates the slot at the first start, and reports whether it has. Later it checks that the slot still has all
 // unread changes.
 func (f *follower) findSlot(ctx context.Context) (created bool, _ error) {
@@ -52,7 +56,12 @@ func (f *follower) findSlot(ctx context.Context) (created bool, _ error) {
 	}
 	created = err == nil && len(rows) == 0 && f.At.LSN == 0
 	if created {
+		slow := time.AfterFunc(slowSlot, func() {
+			f.Context.Log.Warn("the new replication slot waits for transactions that have written and are still open; "+
+				"pg_stat_activity lists them with a backend_xid", "slot", f.Slot)
+		})
 		rows, err = f.query(ctx, f.createSlotQuery(), f.Slot)
+		slow.Stop()
 	}
 	switch {
 	case err != nil:
