@@ -46,3 +46,24 @@ func TestCorrelatedQueriesAndTotalsAreThoseOfPostgres(t *testing.T) {
 	f.s.expect("SELECT (SELECT max(a.id) FROM src.d.b LIMIT 1) FROM src.d.a", "!an aggregate of only the outer query's columns")
 	f.s.expect("SELECT (SELECT count(a.id + b.id) FROM src.d.b) FROM src.d.a WHERE id = 1", "0")
 }
+
+func TestAScalarSubqueryFailsOnlyForKeysThatAreAsked(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.a (id int PRIMARY KEY, k text, y int); CREATE TABLE d.b (id int PRIMARY KEY, k text, y int);
+		INSERT INTO d.a VALUES (1, 'x', 1), (2, NULL, 2), (3, 'z', 3); INSERT INTO d.b VALUES (1, 'x', 5), (2, 'y', 6), (3, 'y', 7)`)
+	queries := []string{
+		"SELECT id, (SELECT y FROM d.b WHERE b.k = a.k) AS n FROM d.a",
+		"SELECT id FROM d.a WHERE y < (SELECT y FROM d.b WHERE b.k = a.k)",
+		"SELECT k, (SELECT y FROM d.b WHERE b.k = a.k) AS n FROM d.a WHERE k IS NOT NULL GROUP BY k",
+		"SELECT id, (SELECT (SELECT c.id FROM d.b c WHERE c.k = b.k) FROM d.b WHERE b.k = lower(a.k)) AS n FROM d.a",
+		"SELECT id FROM d.a WHERE ('now'::text)::date > date '2020-01-01' + y",
+	}
+	for _, query := range queries {
+		f.follow(query)
+		f.s.expect(inCatalog(query)+" ORDER BY 1", f.rows(query+" ORDER BY 1"))
+	}
+	f.after("INSERT INTO d.b VALUES (4, NULL, 8), (5, NULL, 9), (6, 'z', 1)")
+	f.after("DELETE FROM d.b WHERE id = 3; UPDATE d.a SET k = 'y' WHERE id = 1")
+	f.after("INSERT INTO d.b VALUES (7, 'x', 1)")
+	f.s.expect("SELECT (SELECT y FROM src.d.b WHERE b.k = a.k) FROM (VALUES ('x')) a (k)", "!returned several rows")
+}

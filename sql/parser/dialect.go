@@ -319,9 +319,22 @@ func (p *parser) dialectCast(start ast.Pos, x ast.Expr) *ast.Operation {
 		p.expectSymbol("]", "")
 		to = types.Type{Kind: types.Array, Elem: new(to)}
 	}
+	if (to.IsTimestamp() || to.Kind == types.Date || to.Kind == types.Time) && isTextNow(x) {
+		x = p.operation(start, "now")
+	}
 	c := p.operation(start, "CAST", x)
 	c.To = to
 	return c
+}
+
+// isTextNow recognizes 'now'::text. Before version 10, PostgreSQL stored CURRENT_DATE and its like as casts of that, and dumps keep them.
+func isTextNow(x ast.Expr) bool {
+	c, ok := x.(*ast.Operation)
+	if !ok || c.Name != "CAST" || c.To.Kind != types.Varchar {
+		return false
+	}
+	l, ok := c.Args[0].(*ast.Literal)
+	return ok && l.Kind == ast.String && l.Text == "now"
 }
 
 // beginsClause are the words besides notCalled that may follow a column or a table, and so are no alias without AS.

@@ -25,16 +25,39 @@ func (p *pass) standardizes(clause string) bool {
 
 // standardizesForReader is standardizes for a query in either dialect, whose reader is in PostgreSQL's.
 func (p *pass) standardizesForReader(clause string) bool {
-	if p.Settings.Batch {
-		return true
-	}
-	p.HasStandardClause = true
-	if p.Settings.StreamingVersion < contract.StreamingV4 {
+	if !p.mayLeaveFlinksPlan() {
 		p.IgnoreClause(clause, keptPlanReason)
 		return false
 	}
-	p.NeedsVersion4 = true
 	return true
+}
+
+// mayLeaveFlinksPlan reports whether the job is free of the state of release 0.5, and notes that its plan depends on that.
+func (p *pass) mayLeaveFlinksPlan() bool {
+	if p.Settings.Batch {
+		return true
+	}
+	free := p.Settings.StreamingVersion >= contract.StreamingV4
+	p.HasStandardClause, p.NeedsVersion4 = true, p.NeedsVersion4 || free
+	return free
+}
+
+// forAskedKeys plans a scalar subquery again, for only the values that the rows of r have. sub is its lifted plan, which would fail for
+// several rows of any key. It stays if the query has no general form.
+func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) *result {
+	if !p.dialect.postgres || len(sub.lifted) == 0 || p.needDomain[q] || !p.mayLeaveFlinksPlan() {
+		return sub
+	}
+	outer, all := *r.scope, p.shadowed[q]
+	p.shadowed[q] = shadowedNames(p.domainOf(q, r), sub.lifted)
+	outer.rows, outer.anyPairs, outer.domain = r.node, false, p.domainOf(q, r)
+	general, err := p.query(q, &outer, orderUnused)
+	if err != nil {
+		p.shadowed[q] = all
+		return sub
+	}
+	p.needDomain[q] = true
+	return general
 }
 
 // inSubquery returns x IN ((SELECT …)) as IN with a subquery, where Flink's dialect sees a list of one value. It returns any other e

@@ -232,6 +232,9 @@ func (p *pass) scalar(r rel, q *ast.Subquery) (rel, error) {
 	if sub.fields != 1 {
 		return r, at(q, "a scalar subquery must have one column, and this has %d", sub.fields)
 	}
+	if !sub.oneRow && !logical.UniqueBy(sub.node, p.liftedColumns(sub)) {
+		sub = p.forAskedKeys(q.Query, r, sub)
+	}
 	n := sub.node
 	key := p.liftedColumns(sub)
 	spec := &logical.SingleOp{}

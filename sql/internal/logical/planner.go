@@ -26,7 +26,7 @@ type Planner struct {
 	HasRewrittenJoins bool
 	// HasSinkOperators is the same for a table that is written with its contract.SinkOperators.
 	HasSinkOperators bool
-	// HasStandardClause says that contract.StreamingV3 gives a clause a wrong result, which later versions correct.
+	// HasStandardClause says that contract.StreamingV3 gives a clause a wrong result or error, which later versions correct.
 	HasStandardClause bool
 	// NeedsVersion4 says that contract.StreamingV3 would give another plan. UsedVersion does not count that either.
 	NeedsVersion4 bool
