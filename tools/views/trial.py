@@ -108,9 +108,6 @@ class Trial:
         verdict.empty += not want.rows
         if not difference(want, got, want.forms()):
             return
-        if self.warnings:
-            verdict.state, verdict.detail = "failed", self.warnings[0]
-            return
         answers = [want]
         for seed in range(0, MAX_SHUFFLES, 2):
             answers += self.source.other_answers(view, range(seed, seed + 2))
@@ -121,6 +118,6 @@ class Trial:
         if any(len(answer.rows) != len(want.rows) for answer in answers):
             verdict.detail = "PostgreSQL's number of rows varies"
         elif found := difference(want, got, forms):
-            verdict.state, verdict.detail = "wrong", found
+            verdict.state, verdict.detail = ("failed", self.warnings[0]) if self.warnings else ("wrong", found)
         elif skipped := [name for i, name in enumerate(want.names) if i not in forms]:
             verdict.detail = f"PostgreSQL's answer varies in {', '.join(skipped)}"
