@@ -43,7 +43,7 @@ func (p *pass) mayLeaveFlinksPlan() bool {
 }
 
 // forAskedKeys plans a scalar subquery again, for only the values that the rows of r have. sub is its lifted plan, which would fail for
-// several rows of any key. It stays if the query has no general form.
+// several rows of any key. It stays if the query has no general form, or if the outer values cannot be grouped by their text.
 func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) *result {
 	if !p.dialect.postgres || len(sub.lifted) == 0 || p.needDomain[q] || !p.mayLeaveFlinksPlan() {
 		return sub
@@ -51,13 +51,14 @@ func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) *result {
 	outer, all := *r.scope, p.shadowed[q]
 	p.shadowed[q] = shadowedNames(p.domainOf(q, r), sub.lifted)
 	outer.rows, outer.anyPairs, outer.domain = r.node, false, p.domainOf(q, r)
-	general, err := p.query(q, &outer, orderUnused)
-	if err != nil {
-		p.shadowed[q] = all
-		return sub
+	if outer.domain != nil && !slices.ContainsFunc(outer.domain.node.Columns, func(f logical.Field) bool { return !f.Source.Groups() }) {
+		if general, err := p.query(q, &outer, orderUnused); err == nil {
+			p.needDomain[q] = true
+			return general
+		}
 	}
-	p.needDomain[q] = true
-	return general
+	p.shadowed[q] = all
+	return sub
 }
 
 // inSubquery returns x IN ((SELECT …)) as IN with a subquery, where Flink's dialect sees a list of one value. It returns any other e
