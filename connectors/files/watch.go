@@ -150,7 +150,7 @@ func (e *enumerator) watch(ctx context.Context, all []found) (fresh []connectors
 func (e *enumerator) warnOfReplaced(gone []lost) {
 	i := slices.IndexFunc(gone, func(l lost) bool { return l.replaced && !l.rotated })
 	if i >= 0 {
-		e.missing.warn("a watched file was rewritten, and is read again from its start, which repeats its old rows", "file", gone[i].name)
+		e.missing.warn("a watched file was rewritten, and is read again from its start, including any old rows", "file", gone[i].name)
 	}
 }
 
