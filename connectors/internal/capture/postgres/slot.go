@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/internal/capture"
 	"github.com/weirstream/weir/connectors/internal/dbserver"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // This file creates and checks the replication slot, for which the server retains its log. A job can resume only if the slot still has
@@ -56,7 +57,7 @@ func (f *follower) findSlot(ctx context.Context) (created bool, _ error) {
 	}
 	created = err == nil && len(rows) == 0 && f.At.LSN == 0
 	if created {
-		slow := time.AfterFunc(slowSlot, func() {
+		slow := timeservice.Wall{}.AfterFunc(slowSlot, func() {
 			f.Context.Log.Warn("the new replication slot waits for transactions that have written and are still open; "+
 				"pg_stat_activity lists them with a backend_xid", "slot", f.Slot)
 		})
