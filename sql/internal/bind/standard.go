@@ -52,7 +52,7 @@ func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) *result {
 	p.shadowed[q] = shadowedNames(p.domainOf(q, r), sub.lifted)
 	outer.rows, outer.anyPairs, outer.domain = r.node, false, p.domainOf(q, r)
 	if outer.domain != nil && !slices.ContainsFunc(outer.domain.node.Columns, func(f logical.Field) bool { return !f.Source.Groups() }) {
-		if general, err := p.query(q, &outer, orderUnused); err == nil {
+		if general, err := p.query(q, &outer, orderUnused); err == nil { // otherwise sub is the plan
 			p.needDomain[q] = true
 			return general
 		}
