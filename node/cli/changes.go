@@ -144,9 +144,6 @@ func (s *session) upgrade(old web.Job, r web.ChangeRequest, how upgradeFlags, re
 	r.Job, r.Timeout, r.Next.FromSavepoint = old.ID, max(how.timeout.Milliseconds(), 1), ""
 	if how.lastState {
 		r.Mode = web.UpgradeLastState
-		if err := s.refuseDroppedSinks(old, *r.Next); err != nil {
-			return fmt.Errorf("%s: %w", unchanged(old), err)
-		}
 	}
 	c, err := s.BeginChange(s.ctx, r)
 	if err == nil {

@@ -31,34 +31,6 @@ func (s *session) replacedJob(name string, how upgradeFlags) (web.Job, error) {
 	return s.Job(s.ctx, found.ID)
 }
 
-// refuseDroppedSinks returns an error if next lacks a sink of old that commits. Only a savepoint makes such a sink publish all its rows,
-// and the new version would not read those of the last checkpoint again.
-func (s *session) refuseDroppedSinks(old web.Job, next web.Submission) error {
-	if !next.AllowNonRestored || old.State == "STOPPED" {
-		return nil
-	}
-	before, err := s.Graph(s.ctx, submittedAs(old))
-	if err != nil {
-		return err
-	}
-	after, err := s.Graph(s.ctx, next)
-	if err != nil {
-		return err
-	}
-	for _, sink := range before.Description.Nodes {
-		stays := func(n jobgraph.NodeDescription) bool { return n.UID == sink.UID }
-		if sink.Kind != "sink" || slices.ContainsFunc(after.Description.Nodes, stays) {
-			continue
-		}
-		found, unknown := s.Prepare(s.ctx, web.Preparation{Kind: web.BuiltInJob, Submission: submittedAs(old), FindCommitters: true})
-		if unknown != nil || slices.Contains(found.Committers, sink.Name) {
-			return fmt.Errorf("the new version lacks the sink %q, which would lose the rows that it has not committed: keep that sink "+
-				"with --last-state, and remove it in a later upgrade", sink.Name)
-		}
-	}
-	return nil
-}
-
 // unchanged begins the message of an upgrade that has not touched the job.
 func unchanged(old web.Job) string {
 	if old.State.Terminal() {

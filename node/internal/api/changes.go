@@ -121,6 +121,9 @@ func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest str
 		if err := a.checkState(ctx, resolved, &r); err != nil {
 			return err
 		}
+		if err := a.checkDroppedSinks(ctx, resolved, &r); err != nil {
+			return err
+		}
 		a.keepOwner(ctx, &r)
 		if err := a.api.checkUpgrade(&r); err != nil {
 			return err

@@ -60,8 +60,8 @@ func NewChanges(d *Dispatcher) *Changes {
 
 // ChangeRequest is a change whose user has the rights for it.
 type ChangeRequest struct {
-	// Change has its ID, Kind, Mode, NoRollback, NoCheckpoint, Subject, User, Request, Timeout, Directory, the ids in Old, and the Claims
-	// beside its objects.
+	// Change has its ID, Kind, Mode, NoRollback, NoCheckpoint, Subject, User, Request, Timeout, Directory, the ids in Old, the Claims
+	// beside its objects, and any Warnings.
 	Change metadata.Change
 	Plan   ChangePlan
 	// Next is nil if no job takes the place of the old ones.
