@@ -115,7 +115,10 @@ class Trial:
             if not difference(want, got, forms):
                 break
         verdict.partial += 1
-        if any(len(answer.rows) != len(want.rows) for answer in answers):
+        varies = any(len(answer.rows) != len(want.rows) for answer in answers)
+        if varies and self.warnings:  # nothing is compared, so nothing shows that the warning is harmless
+            verdict.state, verdict.detail = "failed", self.warnings[0]
+        elif varies:
             verdict.detail = "PostgreSQL's number of rows varies"
         elif found := difference(want, got, forms):
             verdict.state, verdict.detail = ("failed", self.warnings[0]) if self.warnings else ("wrong", found)
