@@ -74,11 +74,19 @@ func (f *Found) Notes() []string {
 	if len(notes) > 0 {
 		notes = append(notes, fmt.Sprintf("output that was committed after %v may be duplicated", f.Manifest.ID))
 	}
-	if f.Manifest.ended() {
-		notes = append(notes, fmt.Sprintf("%v was taken after the input had ended, naturally or by a stop with drain: all windows had "+
-			"fired, and event time starts over", f.Manifest.ID))
+	if f.Ended() != "" {
+		notes = append(notes, f.Ended())
 	}
 	return notes
+}
+
+// Ended says in one line that the checkpoint was taken after the end of the input, or is "" if it was not.
+func (f *Found) Ended() string {
+	if !f.Manifest.ended() {
+		return ""
+	}
+	return fmt.Sprintf("%v was taken after the input had ended, naturally or by a stop with drain: all windows had fired, and event "+
+		"time starts over", f.Manifest.ID)
 }
 
 // Fallback says in one line what was passed over, or is "" if nothing was.

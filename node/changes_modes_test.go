@@ -5,9 +5,11 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -43,6 +45,43 @@ func TestLastStateRepairsAFailedJob(t *testing.T) {
 		}
 		r.cli(0, "", "cancel", "copy")
 		r.cli(1, "has continued job", "sql", "-e", script("n > 0"), "--upgrade", string(old.ID), "--last-state")
+	})
+}
+
+func TestResumingADrainedJobWarns(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		r.startCopy()
+		const warning = "a window may be emitted a second time"
+		for _, stop := range [][]string{{"stop", "copy"}, {"stop", "copy", "--drain"}} {
+			j, _ := r.settled()
+			r.cli(0, "", stop...)
+			code, _, said := node(t, nil, "resume", string(j.ID), "--from-savepoint", string(j.ID), "--data-dir", r.last().dir)
+			if code != 0 || strings.Contains(said, warning) != (len(stop) == 3) {
+				t.Errorf("after %q: status %d, %s", stop, code, said)
+			}
+		}
+	})
+}
+
+// The only state of a job without checkpoints is in the directory of the job that it continues.
+func TestOlderThanKeepsWhatARecentJobResumedFrom(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		r.startCopy()
+		r.advances(copiedOnce)
+		old, _ := r.settled()
+		r.cli(0, "", "cancel", "copy")
+		passes := func() {
+			began := time.Now()
+			wait.Until(t, "the checkpoints are old", func() bool { return time.Since(began) > 10*time.Second })
+		}
+		passes()
+		r.cli(0, "", "resume", string(old.ID), "--from-savepoint", string(old.ID), "-D", "execution.checkpointing.interval=1h")
+		r.cli(0, "", "cancel", "copy")
+		r.cli(0, "checkpoints of 0 jobs", "checkpoints", "remove", "--older-than", "9s")
+		passes()
+		r.cli(0, "checkpoints of 1 jobs", "checkpoints", "remove", "--older-than", "9s")
 	})
 }
 

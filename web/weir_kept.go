@@ -36,6 +36,9 @@ type Kept struct {
 	Number int      `json:"number"`
 	Size   int64    `json:"size"`   // bytes
 	Newest int64    `json:"newest"` // when it was completed, in milliseconds since 1970
+	// Resumed is when the last job ended that has started from one of them and completed none of its own; 0 if there is none. That job's
+	// only state is here.
+	Resumed int64 `json:"resumed,omitempty"`
 	// Location of the newest one: what a job goes on from.
 	Location string `json:"location"`
 	// InUse says who needs the checkpoints: a job, a materialized table or a backup. It is empty if they can be removed.

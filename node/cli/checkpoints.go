@@ -145,12 +145,12 @@ func (s *session) keptBefore(age string) (old []string, spared []keptJob, _ erro
 	return endedBefore(all, before), spared, nil
 }
 
-// endedBefore selects by the time of the newest checkpoint. It skips an unknown job whose manifest cannot be read: that
-// job may run on another cluster, which has another key or has just replaced the checkpoint.
+// endedBefore selects by the time of the newest checkpoint, or of the end of a later job that has no other state. It skips an unknown job
+// whose manifest cannot be read: that job may run on another cluster, which has another key or has just replaced the checkpoint.
 func endedBefore(all []web.Kept, before int64) []string {
 	jobs := []string{}
 	for _, k := range all {
-		if k.Newest <= before && (k.State.Terminal() || k.State == "" && k.Newest != 0) {
+		if max(k.Newest, k.Resumed) <= before && (k.State.Terminal() || k.State == "" && k.Newest != 0) {
 			jobs = append(jobs, k.Job)
 		}
 	}

@@ -11,6 +11,7 @@ func TestOlderThanSparesJobsOfUnknownAge(t *testing.T) {
 	got := endedBefore([]web.Kept{
 		{Job: "old", State: "FINISHED", Newest: 1},
 		{Job: "recent", State: "FINISHED", Newest: 9},
+		{Job: "resumed-in-vain", State: "FAILED", Newest: 1, Resumed: 9},
 		{Job: "damaged", State: "FAILED"},
 		{Job: "running", State: "RUNNING", Newest: 1},
 		{Job: "forgotten", Newest: 1},

@@ -48,12 +48,14 @@ func (a *stored) Kept(ctx context.Context) ([]web.Kept, error) {
 	if err != nil { // the list is still of use, and a removal asks again
 		a.Log.Warn("cannot tell which checkpoints are in use", "error", err)
 	}
+	resumed := a.owners.LastResumed()
 	var all []web.Kept
 	for _, k := range found {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		w := web.Kept{Job: k.Dir, Number: k.Number, Size: k.Bytes, Location: checkpoint.Directory(k.Dir, k.Newest)}
+		w.Resumed = int64(resumed[k.Dir])
 		if m, err := checkpoint.Load(a.storage.Store, k.Dir, k.Newest); err == nil { // it is listed even without its name and time
 			w.Name, w.Newest = m.Job, int64(m.Completed)
 		}

@@ -111,20 +111,22 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 			return j, none, err
 		}
 		j.Restore = spec.Restore.At
-		if j.Options, err = withFallback(j, found.Fallback()); err != nil {
+		if j.Options, err = withFindings(j, found); err != nil {
 			return j, none, err
 		}
 	}
 	return j, spec, nil
 }
 
-// withFallback returns the options of a new job, with the note that it starts from an older checkpoint if there is a cause.
-func withFallback(j metadata.Job, cause string) ([]byte, error) {
-	if cause == "" {
-		return j.Options, nil
-	}
+// withFindings returns the options of a new job, with what its submitter should know of the checkpoint that it starts from.
+func withFindings(j metadata.Job, found *checkpoint.Found) ([]byte, error) {
 	o := OptionsOf(j)
-	o.Fallback = recordable(actors.Fallback{Time: j.Submitted, Cause: cause})
+	if found.Fallback() != "" {
+		o.Fallback = recordable(actors.Fallback{Time: j.Submitted, Cause: found.Fallback()})
+	}
+	if !strings.HasPrefix(registry.ShownName(j), web.TableJobPrefix) { // a table's job is never resumed by its user's choice of a state
+		o.ResumesEnded = found.Ended()
+	}
 	return json.Marshal(o)
 }
 

@@ -150,6 +150,8 @@ type JobOptions struct {
 	Version int        `json:"Version,omitempty"`
 	// LinkedFrom is the checkpoint of another job that its Restore is a copy of; "" for none. Queries read that one.
 	LinkedFrom string `json:"LinkedFrom,omitempty"`
+	// ResumesEnded is a warning that its Restore was taken after the end of the input; "" if it was not.
+	ResumesEnded string `json:"ResumesEnded,omitempty"`
 	// Author has submitted this version; "" for the Owner.
 	Author string `json:"Author,omitempty"`
 	// AskedParallelism is that of the submission. AskedSettings has its values of the Settings that were changed since, and is nil

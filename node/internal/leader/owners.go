@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/internal/proc"
 )
 
@@ -253,4 +254,15 @@ func (o *Owners) borrowed(jobs []metadata.Job) (all Uses, unresolved error) {
 			j.ID, place)})
 	}
 	return all, unresolved
+}
+
+// LastResumed returns, by a job's directory, when the last job ended that has started from a checkpoint in it and completed none itself.
+func (o *Owners) LastResumed() map[string]flow.Time {
+	last := map[string]flow.Time{}
+	for _, j := range o.meta.Records.JobsIf(func(j *metadata.Job) bool { return j.Ended != 0 && len(j.Checkpoints) == 0 && j.Restore != "" }) {
+		place, _ := canonical(o.Set.CheckpointDir, j.Restore) // a path that cannot be resolved cannot be restored either
+		dir, _, _ := strings.Cut(place, "/")
+		last[dir] = max(last[dir], j.Ended)
+	}
+	return last
 }

@@ -16,6 +16,10 @@ func (d *Dispatcher) Warnings(j metadata.Job) []string {
 	if o.Fallback.Cause != "" {
 		warnings = append(warnings, fmt.Sprintf("job %s: %s", j.ID, o.Fallback.Cause))
 	}
+	if o.ResumesEnded != "" {
+		warnings = append(warnings, fmt.Sprintf("job %s: %s, so a window may be emitted a second time, with only its new rows", j.ID,
+			o.ResumesEnded))
+	}
 	backend := cmp.Or(o.Backend, d.Set.StateBackend)
 	if d.Set.DiskLimit > 0 && backend.OnDisk() && (backend != settings.Pebble || !o.Checkpointing.Incremental) {
 		warnings = append(warnings, fmt.Sprintf("%s does not limit the state of job %s, because it needs pebble with incremental "+
