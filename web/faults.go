@@ -265,6 +265,21 @@ func blockedSource(j *JobFacts) *Finding {
 		More: strings.Join(j.SourceWaits[1:], "\n")}
 }
 
+// awaitedSlot reports a source whose replication slot is still being created, well after the start of its subtask.
+func awaitedSlot(j *Job, now flow.Time) *Finding {
+	for _, v := range sourcesOf(j) {
+		for i := range v.Subtasks {
+			s := &v.Subtasks[i]
+			if now-s.Started >= transitionTime && slices.ContainsFunc(s.Splits, func(x Split) bool { return x.Lag != nil && x.Lag.CreatesSlot }) {
+				return &Finding{Kind: failed, Text: "This job reads nothing, because its replication slot is still being created.", Since: s.Started,
+					More: "PostgreSQL waits for all transactions that have written, in any of its databases. End those that have a " +
+						"backend_xid in pg_stat_activity, and those in pg_prepared_xacts."}
+			}
+		}
+	}
+	return nil
+}
+
 func uncheckedSource(j *JobFacts) *Finding {
 	split := findSplit(j.Job, func(l *Lag) bool { return l.TypesUnchecked })
 	if split == "" || j.State != "RUNNING" {

@@ -116,7 +116,7 @@ func (f *Facts) judgeLive(j *JobFacts, d *Diagnosis) Finding {
 	}
 	h.add(tablesStopped, stoppedTables(j.Job))
 	h.add(tableDetached, f.detachedTables(j.ID))
-	h.add(sourceBlocked, blockedSource(j))
+	h.add(sourceBlocked, cmp.Or(awaitedSlot(j.Job, f.Now), blockedSource(j)))
 	h.add(sourceUnchecked, uncheckedSource(j))
 	h.add(busyNeighbour, f.neighbourOf(j.Job))
 	h.add(d.slowOperator())

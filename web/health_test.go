@@ -108,6 +108,16 @@ func TestHealthOfLiveJobs(t *testing.T) {
 		"small neighbour":     {neighbour("a", 0.2), "healthy", 0},
 		"busy job elsewhere":  {neighbour("b", 2), "healthy", 0},
 		"locked source table": {func(_ *Facts, j *JobFacts) { j.SourceWaits = []string{"t waits"} }, "degraded source_blocked", 0},
+		"slot awaits a transaction": {func(_ *Facts, j *JobFacts) { j.Vertices[0].Subtasks[0].Splits[0].Lag = &Lag{CreatesSlot: true} },
+			"degraded source_blocked", 0},
+		"new slot": {func(_ *Facts, j *JobFacts) {
+			s := &j.Vertices[0].Subtasks[0]
+			s.Started, s.Splits[0].Lag = noon-500, &Lag{CreatesSlot: true}
+		}, "healthy", 0},
+		"function blocks its source": {func(_ *Facts, j *JobFacts) {
+			s := &j.Vertices[0].Subtasks[0]
+			s.Busy, s.Recent.Read, s.Splits[0].Moved = 1, 0, noon-90_000
+		}, "degraded bottleneck", 0},
 		"types not checked": {func(_ *Facts, j *JobFacts) { j.Vertices[0].Subtasks[0].Splits[0].Lag = &Lag{TypesUnchecked: true} },
 			"degraded source_unchecked", 0},
 		"large slot": {func(_ *Facts, j *JobFacts) { j.Delivery = &Delivery{RetainedLog: new(int64(muchLog))} },
@@ -125,6 +135,16 @@ func TestHealthOfLiveJobs(t *testing.T) {
 		}
 		if w := watchOf(f, nil); (len(w.Wrong) > 0 && w.Wrong[0].Job == j.ID) != (len(d.Health.Causes) > 0) {
 			t.Errorf("%s: the overview disagrees: %+v", name, w.Wrong)
+		}
+	}
+}
+
+func TestSlowCancellationPointsToAFunction(t *testing.T) {
+	for state, want := range map[JobState]bool{"CANCELLING": true, "FAILING": true, "DEPLOYING": false} {
+		f, j := soundFacts()
+		j.State = state
+		if a := Judge(f).Diagnoses[0].Answer; strings.Contains(a.More, "task.cancellation.timeout") != want {
+			t.Errorf("%s: %+v", state, a)
 		}
 	}
 }

@@ -42,6 +42,8 @@ type Lag struct {
 	Unreachable bool `json:"unreachable,omitempty"`
 	// TypesUnchecked says that the source cannot ask its database whether collations and enums have changed.
 	TypesUnchecked bool `json:"types-unchecked,omitempty"`
+	// CreatesSlot says that the source waits for its database to create its replication slot.
+	CreatesSlot bool `json:"creates-slot,omitempty"`
 }
 
 // Wait is a step that goes by event time, over all its subtasks.
@@ -210,7 +212,8 @@ func holderOf(g *topology, v *Vertex, due, now flow.Time) *Holder {
 		return h
 	}
 	v, s, h := slowestSource(g, v)
-	if h == nil || s.Backpressured >= limitShare { // a source that is blocked is not silent by itself
+	// A source that is backpressured, or stuck in a call of its chain, is not silent by itself.
+	if h == nil || s.Backpressured >= limitShare || s.Busy >= saturatedShare && s.Recent.Read == 0 {
 		return nil
 	}
 	newest, moving := sourceProgress(sources, max(now, s.Watermark)+farAhead, now)

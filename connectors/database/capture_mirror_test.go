@@ -38,6 +38,7 @@ type mirror struct {
 	events        []string
 	counts        map[database.EventKind]int
 	log           lockedBuffer
+	measure       func() connectors.Progress // of the open split
 
 	held, waiting, requested, ended bool
 	listsOnly                       bool // see addUp
@@ -86,6 +87,7 @@ func (m *mirror) restore() {
 	m.reader, _ = database.Capture(m.config).Reader(connectors.ReaderContext{
 		Wake: func() {}, Log: slog.New(slog.NewTextHandler(&m.log, nil)), CheckpointInterval: time.Second, Clock: timeservice.Wall{},
 		RequestCheckpoint: func() { m.requested = true },
+		Measure:           func(_ string, progress func() connectors.Progress) { m.measure = progress },
 		HoldCheckpoint:    func(hold bool) bool { m.held = hold; return m.waiting },
 	})
 	m.open, _ = m.reader.Open(m.split)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/cdcreport"
 	st "github.com/weirstream/weir/sql/storetest"
 )
 
@@ -194,6 +195,20 @@ var captureCases = map[string]func(c *changeCase){
 		m.converges()
 		c.exec("INSERT INTO u VALUES (3)")
 		m.converges()
+	},
+	"slot_created_during_a_transaction": func(c *changeCase) {
+		other := c.session()
+		other.exec("BEGIN; SELECT txid_current()")
+		m := c.mirror()
+		m.until(func() bool {
+			waits := c.column("SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'")
+			return waits != nil && m.measure().Pending == cdcreport.CreatesSlot
+		})
+		other.exec("COMMIT")
+		m.converges()
+		if p := m.measure(); p.Pending != -1 {
+			c.t.Errorf("with its slot, the source reports %+v", p)
+		}
 	},
 	"old_slot": func(c *changeCase) {
 		c.mirror().started().stop()

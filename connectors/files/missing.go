@@ -26,7 +26,7 @@ const (
 	spareMissing = 10_000
 	// maxFailedListings is how many listings in a row may fail before the job does.
 	maxFailedListings = 60
-	// warnListings is the least time between two warnings: a folder whose files are removed once they are read is often empty.
+	// warnListings is the least time between two warnings of one kind: a folder whose files are removed once they are read is often empty.
 	warnListings = 600
 )
 
@@ -42,18 +42,21 @@ type missingFiles struct {
 	now     int64 // the number of listings so far, over all restores
 	largest int   // the most files that a listing has had
 
-	lastEmpty int64 // when a listing was last empty or failed
-	failures  int   // of listings, in a row
-	nextWarn  int64
+	lastEmpty int64        // when a listing was last empty or failed
+	failures  int          // of listings, in a row
 	log       *slog.Logger // may be nil
+
+	nextWarn map[string]int64 // by message, when it may be logged again
 }
 
 // SetLog implements connectors.LogSetter.
-func (e *enumerator) SetLog(log *slog.Logger) { e.missing.log = log }
+func (e *enumerator) SetLog(log *slog.Logger) {
+	e.missing.log, e.missing.nextWarn = log, map[string]int64{}
+}
 
 func (mf *missingFiles) warn(msg string, args ...any) {
-	if mf.log != nil && mf.now >= mf.nextWarn {
-		mf.nextWarn = mf.now + warnListings
+	if mf.log != nil && mf.now >= mf.nextWarn[msg] {
+		mf.nextWarn[msg] = mf.now + warnListings
 		mf.log.Warn(msg, args...)
 	}
 }

@@ -107,6 +107,7 @@ func TestRewrittenFileIsLogged(t *testing.T) {
 		w := watch(t, path)
 		var log bytes.Buffer
 		w.e.(connectors.LogSetter).SetLog(slog.New(slog.NewTextHandler(&log, nil)))
+		w.e.(*enumerator).missing.warn("another warning must not suppress it")
 		w.look(2, "1", "2")
 		if rotates {
 			must(t, os.Rename(path, path+".1"))

@@ -21,3 +21,7 @@ type SlotSize struct {
 // TypesUnchecked is the value of connectors.Progress.Pending while a source reads its changes, but cannot ask its database whether
 // collations and enums have changed.
 const TypesUnchecked = -3
+
+// CreatesSlot is the value of connectors.Progress.Pending while a source creates its replication slot, which waits for the end of all
+// transactions that have written.
+const CreatesSlot = -4

@@ -2,6 +2,7 @@ package capture
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
@@ -74,6 +75,9 @@ type Queue struct {
 	wake   func()
 	room   chan struct{} // signals that the queue was emptied
 	closed chan struct{}
+
+	// CreatesSlot is set while the follower waits for the server to create its replication slot.
+	CreatesSlot atomic.Bool
 
 	// mu guards the fields below.
 	mu      sync.Mutex

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/cdcprogress"
+	"github.com/weirstream/weir/internal/cdcreport"
 	"github.com/weirstream/weir/internal/rawconn"
 )
 
@@ -345,6 +346,8 @@ func (s *changeSplit[T]) Position() []byte {
 func (s *changeSplit[T]) measure() connectors.Progress {
 	if s.queue.stalled() != "" {
 		return connectors.Progress{Records: s.records, Pending: connectors.Unreachable}
+	} else if s.queue.CreatesSlot.Load() {
+		return connectors.Progress{Records: s.records, Pending: cdcreport.CreatesSlot}
 	}
 	return connectors.Progress{Records: s.records, Pending: -1}
 }

@@ -49,7 +49,8 @@ func SubtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 		split := web.Split{ID: secret.Hide("", x.ID), Watermark: x.Watermark, Moved: x.Gave, Idle: x.Idle}
 		if x.Measured {
 			split.Lag = &web.Lag{Pending: max(x.Pending, -1), Unreachable: x.Pending == connectors.Unreachable, Records: x.Records,
-				Bytes: x.Bytes, PerSecond: x.PerSecond, TypesUnchecked: x.Pending == cdcreport.TypesUnchecked}
+				Bytes: x.Bytes, PerSecond: x.PerSecond, TypesUnchecked: x.Pending == cdcreport.TypesUnchecked,
+				CreatesSlot: x.Pending == cdcreport.CreatesSlot}
 		}
 		s.Splits = append(s.Splits, split)
 	}

@@ -61,7 +61,9 @@ func (f *follower) findSlot(ctx context.Context) (created bool, _ error) {
 			f.Context.Log.Warn("the new replication slot waits for transactions that have written and are still open; "+
 				"pg_stat_activity lists them with a backend_xid", "slot", f.Slot)
 		})
+		f.Queue.CreatesSlot.Store(true)
 		rows, err = f.query(ctx, f.createSlotQuery(), f.Slot)
+		f.Queue.CreatesSlot.Store(false)
 		slow.Stop()
 	}
 	switch {
