@@ -7367,6 +7367,10 @@ components:
         number:
           format: int64
           type: integer
+        resumed:
+          description: When the last job ended that has started from one of them and completed none of its own; 0 if there is none. That job's only state is here.
+          format: int64
+          type: integer
         size:
           description: Bytes
           format: int64
@@ -7526,6 +7530,9 @@ components:
         bytes:
           format: int64
           type: integer
+        creates-slot:
+          description: creates-slot says that the source waits for its database to create its replication slot.
+          type: boolean
         pending:
           description: pending records wait at the source; -1 while that is not known.
           format: int64

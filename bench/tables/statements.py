@@ -15,6 +15,7 @@ import harness
 
 PARTS = "create", "pause", "lookups"
 AVERAGED = 5  # statements for one figure
+SERIES_GAP = 31  # seconds after which a job queues no table
 ROW_BYTES = 2000
 WATCHED_CHECKPOINTS = 4  # after a statement
 ROUNDS = 3
@@ -36,10 +37,18 @@ def creates(args: argparse.Namespace, report: harness.Report) -> None:
             used.append(harness.cpu_seconds(pid))
             print(f"{i} of {args.tables} tables", end="\r", file=sys.stderr)
         until("the last table has all rows", lambda: c.execute(f"SELECT SUM(n) FROM t{args.tables}").fetchall() == [(2000,)])
+        mean = (harness.cpu_seconds(pid) - used[0]) / args.tables
+        time.sleep(SERIES_GAP)
+        before = harness.cpu_seconds(pid)
+        c.execute(f"CREATE MATERIALIZED TABLE lone {FRESHNESS} AS SELECT v, COUNT(*) AS n FROM base GROUP BY v")
+        lone = harness.cpu_seconds(pid) - before
     cost = {n: (used[n] - used[n - AVERAGED]) / AVERAGED for n in (AVERAGED, 50, args.tables) if n <= args.tables}
     for n, seconds in cost.items():
         report.add(f"CPU time of CREATE number {n}", "Weir", seconds, "seconds")
     report.add(f"number {args.tables} against number {AVERAGED}", "ratio", cost[args.tables] / cost[AVERAGED], "times", most=3)
+    for what, seconds in ("each table, until all are filled", mean), ("one more CREATE, after a pause", lone):
+        report.add(f"CPU time of {what}", "Weir", seconds, "seconds")
+        report.add(f"CPU time of {what}", "ratio", seconds / cost[AVERAGED], "times", most=3)
 
 
 def longest_pause(c: psycopg.Connection, statement: str) -> float:

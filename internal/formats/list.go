@@ -265,6 +265,10 @@ var materializedTables = []Format{
 		What: "a shared job, from later statements", Version: "a script, and the parameter `parts`", Since: "0.6",
 		Fixture: tables06, Marker: "parts=",
 	},
+	{
+		What: "a [queued table](../sql/materialized-tables.md#many-tables-in-a-row)", Version: "a definition with the option `queued`",
+		Since: "0.6", Fixture: Fixture{"sql/catalog", "queued.sql", "TestQueuedFixture"}, Marker: "'queued' = ",
+	},
 }
 
 var connectors = []Format{

@@ -55,6 +55,19 @@ func (s *Session) CopyScript(in Input) (definitions, insert string, err error) {
 	return definitions, fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s;\n", quotePath(stored), quoteAll(names), quotePath(source)), nil
 }
 
+// CopiedColumns returns the columns and the key of the copy that an input is read from.
+func (in Input) CopiedColumns() (columns []types.Field, key []int, _ error) {
+	kept, err := readEntry(in.Path, in.Text)
+	if err != nil {
+		return nil, nil, err
+	}
+	columns = Fields(kept.Table)
+	for _, name := range keyColumns(kept.Table) {
+		key = append(key, slices.IndexFunc(columns, func(f types.Field) bool { return f.Name == name }))
+	}
+	return columns, key, nil
+}
+
 func keyColumns(def *ast.CreateTable) []string {
 	if def.PrimaryKey == nil {
 		return nil

@@ -17,6 +17,8 @@ type Dataflow struct {
 	// Jobs are Materialized.Jobs of the members that are not Detached. Head is the table after which the last one is named.
 	Jobs []string `json:"jobs"`
 	Head string   `json:"head"`
+	// Changed is when a statement has last changed it. It is zero after a client of release 0.5.
+	Changed time.Time `json:"changed,omitzero"`
 	// Frozen says that queries read the members from the checkpoint of an earlier job, until all with Previous rows are complete.
 	Frozen bool `json:"frozen,omitempty"`
 	// Released says that the last freeze has ended before that. The members that were being filled have kept their Previous rows.

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 )
 
-// Tables are the materialized tables that a user may use.
+// Tables are the materialized tables that a user may use. ByName lacks the queued ones.
 type Tables struct {
 	ByName  map[string]*Entry
 	objects map[string]string

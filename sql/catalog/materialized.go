@@ -35,6 +35,7 @@ const (
 	optionFrom            = "from"
 	optionInputs          = "inputs"
 	optionDataflow        = "dataflow"
+	optionQueued          = "queued"
 	optionEarlier         = "earlier"
 	optionStateful        = "stateful"
 	optionBasis           = "basis"
@@ -77,6 +78,8 @@ type Materialized struct {
 	Inputs []Input
 	// Dataflow is nil if the table has a job that no other can join.
 	Dataflow *Dataflow
+	// Queued is the ID of the Dataflow that the leader has yet to add the table to, or "". A queued table has neither that nor Jobs.
+	Queued string
 	// Stateful has the UIDs of the table's operators with state, in the last job of its Dataflow that refreshed it.
 	Stateful []string
 	// Basis is aggregation.Revisable.Basis in that job; "" if no other query can use its state.
@@ -92,7 +95,7 @@ type Materialized struct {
 	SourceTypes map[string]*plan.SourceType
 	// Previous is nil unless the table is being filled again.
 	Previous *Previous
-	// Failure says why the leader has detached the table from its Dataflow.
+	// Failure says why the leader has detached the table from its Dataflow, or could not add it.
 	Failure string
 	Indexes []Index
 	// Options are those of WITH, unless the table is External.
@@ -124,8 +127,13 @@ func (m *Materialized) structured() map[string]any {
 	}
 }
 
-// Job is the id of the job that refreshes the table.
-func (m *Materialized) Job() string { return m.Jobs[len(m.Jobs)-1] }
+// Job is the id of the job that refreshes the table; "" while it is queued.
+func (m *Materialized) Job() string {
+	if len(m.Jobs) == 0 {
+		return ""
+	}
+	return m.Jobs[len(m.Jobs)-1]
+}
 
 func (m *Materialized) flags() map[string]*bool {
 	return map[string]*bool{
@@ -142,6 +150,7 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 	m.ID, m.From = OptionOf(def.Options, optionID), OptionOf(def.Options, optionFrom)
 	m.Failure, m.Basis = OptionOf(def.Options, optionFailure), OptionOf(def.Options, optionBasis)
 	m.Head, m.Name = OptionOf(def.Options, optionHead), OptionOf(def.Options, optionName)
+	m.Queued = OptionOf(def.Options, optionQueued)
 	if m.From != "" {
 		return m, nil
 	}
@@ -196,7 +205,8 @@ func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: string(text)})
 		}
 	}
-	for key, value := range map[string]string{optionFailure: m.Failure, optionBasis: m.Basis, optionHead: m.Head, optionName: m.Name} {
+	texts := map[string]string{optionFailure: m.Failure, optionBasis: m.Basis, optionHead: m.Head, optionName: m.Name, optionQueued: m.Queued}
+	for key, value := range texts {
 		if value != "" {
 			def.Options = append(def.Options, ast.Option{Key: key, Value: value})
 		}
@@ -401,7 +411,7 @@ func ReadMaterialized(key, text string) (*Entry, error) {
 // readMaterialized returns nil unless an object of a Store is a materialized table.
 func readMaterialized(key, text string) *Entry {
 	e, _ := ReadMaterialized(key, text) // a statement that uses an unreadable entry reports it
-	if e == nil || len(e.Materialized.Jobs) == 0 {
+	if e == nil || len(e.Materialized.Jobs) == 0 || e.IsQueued() {
 		return nil
 	}
 	return e

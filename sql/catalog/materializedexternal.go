@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,7 +21,8 @@ func (s *Session) storingCatalog(name string) connector.MaterializingCatalog {
 // StoresTables reports whether a catalog is external, and can hold materialized tables.
 func (s *Session) StoresTables(catalog string) bool { return s.storingCatalog(catalog) != nil }
 
-// Materialized finds the definition of a materialized table in any catalog; nil if the name is not that of one.
+// Materialized finds the definition of a materialized table in any catalog; nil if the name is not that of one. It waits for
+// a queued table.
 func (s *Session) Materialized(path []string) (*Entry, error) {
 	key := keyOf(ofTable, path...)
 	text, err := s.stored(key)
@@ -28,7 +30,10 @@ func (s *Session) Materialized(path []string) (*Entry, error) {
 		return nil, err
 	}
 	e, err := s.permanent(key, text, path)
-	if e == nil || e.Materialized == nil || len(e.Materialized.Jobs) == 0 {
+	if err == nil {
+		e, err = s.started(e)
+	}
+	if err != nil || e == nil || e.Materialized == nil || len(e.Materialized.Jobs) == 0 {
 		return nil, err
 	}
 	return e, nil
@@ -93,7 +98,7 @@ func (s *Session) refuseOrphans(n ast.Node, path ...string) error {
 	all, err := s.store.Load(under)
 	for key, text := range all {
 		if strings.HasPrefix(key+"\x00", under+"\x00") {
-			if e := readMaterialized(key, text); e != nil {
+			if e := cmp.Or(readMaterialized(key, text), Queued(key, text)); e != nil {
 				names = append(names, e.Path[2])
 			}
 		}

@@ -75,25 +75,40 @@ func (s *Session) needs(all Tables, e *Entry) (map[string]string, error) {
 
 // needing returns the materialized tables for which matches accepts a key and a digest from needs, in the order of
 // their names. all has the materialized tables, and the other objects that were loaded on the way. It does not load the
-// whole catalog.
+// whole catalog. It first waits for the queued tables that match.
 func (s *Session) needing(matches func(key, digest string) bool) (readers []*Entry, all Tables, err error) {
 	all, err = s.loadTables(materializedPrefix + ofTable)
+	if err == nil {
+		readers, err = s.matching(all, all.Queued(), matches)
+	}
+	if err == nil && readers != nil {
+		if err = s.awaitAll(readers); err == nil {
+			all, err = s.loadTables(materializedPrefix + ofTable)
+		}
+	}
 	if err != nil {
 		return nil, all, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
-		needed, err := s.needs(all, all.ByName[name])
+	byName := func(a, b *Entry) int { return strings.Compare(a.Name(), b.Name()) }
+	readers, err = s.matching(all, slices.SortedFunc(maps.Values(all.ByName), byName), matches)
+	return readers, all, err
+}
+
+// matching returns those of some tables for which matches accepts a key and a digest from needs.
+func (s *Session) matching(all Tables, tables []*Entry, matches func(key, digest string) bool) (found []*Entry, _ error) {
+	for _, e := range tables {
+		needed, err := s.needs(all, e)
 		if err != nil {
-			return nil, all, err
+			return nil, err
 		}
 		for key, digest := range needed {
 			if matches(key, digest) {
-				readers = append(readers, all.ByName[name])
+				found = append(found, e)
 				break
 			}
 		}
 	}
-	return readers, all, nil
+	return found, nil
 }
 
 // refuseRemoval returns an error if a materialized table needs a stored object that is about to be dropped or renamed. For a catalog or a

@@ -49,6 +49,10 @@ type Session struct {
 
 	// Querying reports whether a query is being planned, which sees tables as Entry.Served has them. It may be nil.
 	Querying func() bool
+	// Await returns when a queued table has left the queue, or with the reason why it has not. Running reports whether the statement that is
+	// being planned will run, and so must wait for its tables. Both may be nil.
+	Await   func(queued *Entry) error
+	Running func() bool
 
 	store     Store
 	connect   Connect
@@ -82,8 +86,9 @@ func (s *Session) Freeze() (thaw func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.store = memoryOf(all)
-	return func() { s.store = store }, nil
+	await := s.Await
+	s.store, s.Await = memoryOf(all), nil // the copy would not show the outcome
+	return func() { s.store, s.Await = store, await }, nil
 }
 
 // Current is the catalog and the database of short names.
@@ -173,6 +178,9 @@ func (s *Session) Relation(name ast.Name, hints []ast.Hint) (*plan.Relation, err
 		return nil, err
 	}
 	e, err := s.Entry(path)
+	if e.IsQueued() && (e.Materialized.Failure != "" || s.Running != nil && s.Running()) {
+		e, err = s.started(e)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -30,8 +30,9 @@ type dataflow struct {
 	status  TableStatus
 	lost    error
 
-	subject string            // the table that the statement names
-	offers  map[string]*offer // the new tables of other statements, by name
+	subject   string                    // the table that the statement names
+	queued    map[string]*catalog.Entry // the stored entries of the new members that were queued
+	unplanned string                    // the member whose plan has failed
 	// start says that a job runs afterwards, and scratch that it has no state. captures says that it reads a further table
 	// through a slot, and revises that the subject has a new query on its old state.
 	start, scratch, captures, revises bool
@@ -257,6 +258,7 @@ func (d *dataflow) change(job *Job) TableChange {
 	for _, m := range d.was.Members {
 		c.Stored[m.Name] = d.stored[m.Name]
 	}
+	maps.Copy(c.Stored, d.queued)
 	if len(d.was.Jobs) > 0 {
 		c.Ends = append(c.Ends, tablechange.Job{Table: d.was.Head, Job: d.was.Jobs[len(d.was.Jobs)-1]})
 	}

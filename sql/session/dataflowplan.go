@@ -77,7 +77,7 @@ func (s *Session) addCopies(flow *materialized.Dataflow, parts []Part, script st
 	return err
 }
 
-// planDataflow returns the job of the members that are not detached. It reports the warnings of the subject and of offers.
+// planDataflow returns the job of the members that are not detached. It reports the warnings of the subject.
 func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 	planner := s.quietSession()
 	if _, err := planner.Catalog.Freeze(); err != nil { // the session ends with this call
@@ -102,15 +102,16 @@ func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
 		planner.warnings, planner.ignored, planner.config.Unused = nil, nil, func(string) {}
 		if m.Name == d.subject {
 			planner.config.Unused = s.warn
-		} else if o := d.offers[m.Name]; o != nil {
-			planner.config.Unused = o.warn
 		}
 		earlier := len(flow.Job.Graph().Nodes)
 		job, err = planner.resumedJob(e, "", d.tables)
 		if err == nil {
 			err = d.keepState(m, flow.Job.Graph().Nodes[earlier:], flow.Basis(m.Name))
 		}
-		if err != nil && m.Name != d.subject {
+		if err != nil {
+			d.unplanned = m.Name
+		}
+		if err != nil && m.Name != d.subject && d.queued[m.Name] == nil {
 			return Job{}, fmt.Errorf("materialized table %s, which the same job refreshes, cannot be planned: %w", e.Path[2], err)
 		} else if err != nil {
 			return Job{}, err

@@ -31,6 +31,11 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	if err != nil {
 		return err
 	}
+	if err := s.awaitReaders(d.Name); err != nil {
+		return err
+	} else if failed := s.failedInQueue(d.Name); failed != nil {
+		return s.dropFailedInQueue(failed)
+	}
 	e, _, err := s.findMaterialized(d.Name)
 	if err != nil {
 		if d.IfExists && s.isAbsent(d.Name) {

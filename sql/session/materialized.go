@@ -176,6 +176,9 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	}
 	id, err := s.startNew(ctx, engine, e)
 	switch {
+	case errors.Is(err, errQueued):
+		s.config.Notes(madeNote(true, name) + "; it is queued, and joins its job together with the tables that follow")
+		return nil
 	case err != nil && m.External && !errors.Is(err, ErrPending) && !errors.Is(err, ErrRolledBack):
 		return errors.Join(err, s.Catalog.DropStorage(e.Path))
 	case err == nil && m.Full:
@@ -207,6 +210,9 @@ func (s *Session) startNew(ctx context.Context, engine Materializer, e *catalog.
 
 // ownJob plans the first job of a table that is in no dataflow.
 func (s *Session) ownJob(e *catalog.Entry) (Job, error) {
+	if err := s.awaitInputs(e); err != nil {
+		return Job{}, err
+	}
 	all, err := s.Catalog.MaterializedTables()
 	if err == nil {
 		_, err = s.slotOwner(e, all)
@@ -344,6 +350,9 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	engine, err := s.refresher(st)
 	if err != nil {
 		return err
+	}
+	if failed := s.failedInQueue(st.Name); failed != nil && st.Action == "RESUME" {
+		return s.requeue(failed)
 	}
 	e, t, err := s.findMaterialized(st.Name)
 	if err != nil && st.IfExists && s.isAbsent(st.Name) {
@@ -491,6 +500,9 @@ func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e,
 			s.awaitSwitch(ctx, engine, e.Path)
 		}
 	}()
+	if err := s.Catalog.AwaitQueue(); err != nil {
+		return "", err
+	}
 	all, err := s.Catalog.MaterializedTables()
 	if err == nil {
 		err = checkReaders(old, e, all)

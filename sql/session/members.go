@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,12 +16,12 @@ import (
 // analyzed returns a table with the inputs of its new query, in no dataflow yet. shares says that it can be in one: it is
 // refreshed continuously, and any session can plan it.
 func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err error) {
-	warnings, ignored, unused := slices.Clone(s.warnings), slices.Clone(s.ignored), s.config.Unused
+	warnings, repeatable, ignored, unused := slices.Clone(s.warnings), maps.Clone(s.repeatable), slices.Clone(s.ignored), s.config.Unused
 	s.config.Unused = func(string) {} // the plan that runs has its own warnings
 	changed, m := *e, *e.Materialized
 	changed.Materialized, m.Inputs = &m, nil // they may be those of an earlier query
 	job, err := s.refreshJob(&changed, "")
-	s.warnings, s.ignored, s.config.Unused = warnings, ignored, unused
+	s.warnings, s.repeatable, s.ignored, s.config.Unused = warnings, repeatable, ignored, unused
 	if err != nil {
 		return nil, false, err
 	}
@@ -104,13 +105,21 @@ func (s *Session) connectMember(d *dataflow, e *catalog.Entry) {
 }
 
 // join starts to refresh e, which is new or has been alone in its job. It returns the id of its job, unless that is suspended.
+// The error is errQueued if the leader starts a new table later.
 func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entry, old string) (id string, err error) {
 	var d *dataflow
 	err = s.retryInTurn(ctx, func() error {
+		if old == "" && s.tryQueue(e) {
+			return errQueued
+		} else if err := s.awaitInputs(e); err != nil {
+			return err
+		}
 		all, err := s.Catalog.MaterializedTables()
 		if err != nil {
 			return err
 		} else if now := all.ByName[e.Name()]; now == nil && old != "" || now != nil && now.Text != old {
+			return catalog.ErrChanged
+		} else if now, _ := s.Catalog.Entry(e.Path); now.IsQueued() { // the leader checks it again
 			return catalog.ErrChanged
 		}
 		home, needed, err := s.homeOf(e, all)
@@ -139,23 +148,11 @@ func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entr
 // joinHome is one attempt of join, for the dataflow of home.
 func (s *Session) joinHome(ctx context.Context, engine Materializer, e, home *catalog.Entry, all catalog.Tables) (
 	d *dataflow, id string, err error) {
-	var accepted *offer
-	var waited bool
-	sharesChange := s.config.Turns != nil && all.ByName[e.Name()] == nil && canShareChange(e)
-	if sharesChange {
-		accepted, waited = s.offerUntilTurn(ctx, home.Materialized.Dataflow.ID, e)
-	} else {
-		waited = s.awaitTurn(ctx, home.Materialized.Dataflow.ID)
-	}
-	if accepted != nil {
-		return accepted.joined, accepted.job, accepted.err
-	} else if waited {
+	if s.awaitTurn(ctx, home.Materialized.Dataflow.ID) {
 		return nil, "", errLocked
 	}
 	d, err = s.loadDataflow(ctx, engine, home, all.ByName)
-	if err == nil && sharesChange {
-		id, err = s.joinWithOffers(ctx, engine, d, e, all)
-	} else if err == nil {
+	if err == nil {
 		s.connectMember(d, e)
 		id, err = s.applyChange(ctx, engine, d)
 	}

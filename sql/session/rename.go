@@ -17,6 +17,9 @@ import (
 
 // renameMaterialized runs RENAME TO or SWAP WITH.
 func (s *Session) renameMaterialized(ctx context.Context, engine Materializer, st *ast.AlterMaterializedTable) error {
+	if err := s.Catalog.AwaitQueue(); err != nil {
+		return err
+	}
 	return retryChanges(ctx, func() error {
 		renames, subject, err := s.renamesOf(st)
 		if err != nil {

@@ -29,6 +29,7 @@ func (s *Session) retypeMembers(d *dataflow) error {
 			err = s.retype(d, m.Name)
 		}
 		if err != nil {
+			d.unplanned = m.Name
 			return fmt.Errorf("materialized table %s cannot be planned with the new columns of its inputs, so change or drop it first: %w",
 				d.tables[m.Name].Path[2], err)
 		}

@@ -89,8 +89,6 @@ type Config struct {
 	MarksUUIDs bool
 	// Turns is shared by sessions that may change materialized tables at the same time. It may be nil.
 	Turns *Turns
-	// User is equal among the sessions that share Turns only if they have the same rights. Their statements may then share a change.
-	User string
 	// Notes is told what statements without a result have done; nil for nobody.
 	Notes func(text string)
 	// Unused gets warnings, each once: of options, settings, hints and jars that have no effect, and of definitions that differ
@@ -147,7 +145,8 @@ type Session struct {
 	use         sourceUse
 	checksTypes bool // see checkingTypes
 
-	releaseTurn func() // see awaitTurn
+	releaseTurn func()          // see awaitTurn
+	statement   context.Context // of the current or the last statement, for awaitQueued
 
 	pool          *scratch.Pool               // of the supervised statement that is being planned, or nil
 	beginPlanning func() (Supervision, error) // see supervisePlanning
@@ -185,6 +184,8 @@ func New(c Config) *Session {
 	s.Catalog.Provide, s.Catalog.CheckModel = s.provide, s.checkModel
 	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
 	s.Catalog.Querying = func() bool { return s.reading == inQuery }
+	s.Catalog.Await, s.Catalog.Running = s.awaitQueued, func() bool { return s.use != useOther }
+	s.statement = context.Background()
 	s.forgetSources()
 	s.openJars()
 	return s
@@ -264,7 +265,10 @@ func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) e
 		s.warn(IgnoredText("clause", c.Reason, []string{c.Clause}))
 	}
 	s.checkClauses(p.Statement)
-	err := s.supervise(ctx, p, func(ctx context.Context) error { return s.execute(ctx, p.Statement, script) })
+	err := s.supervise(ctx, p, func(ctx context.Context) error {
+		s.statement = ctx
+		return s.execute(ctx, p.Statement, script)
+	})
 	return ast.Locate(script, err)
 }
 

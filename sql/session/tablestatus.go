@@ -59,7 +59,13 @@ func (s *Session) showMaterialized(ctx context.Context, st *ast.Show, names [][]
 	c, d := s.listedPlace(st)
 	var rows [][]string
 	for _, name := range names {
-		e, err := s.Catalog.Materialized([]string{c, d, name[0]})
+		path := []string{c, d, name[0]}
+		if e, _ := s.Catalog.Entry(path); e.IsQueued() { // Materialized reports the error
+			m := e.Materialized
+			rows = append(rows, append(name, QueuedStatus.State(m), null, null, null, null, cmp.Or(m.Failure, QueuedStatus.Filling)))
+			continue
+		}
+		e, err := s.Catalog.Materialized(path)
 		if err != nil {
 			return err
 		} else if e != nil {

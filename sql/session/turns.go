@@ -15,7 +15,6 @@ const turnPatience = 5 * time.Minute
 type Turns struct {
 	mu     sync.Mutex
 	queues map[string]*turnQueue // by the id of the dataflow
-	offers []*offer
 }
 
 type turnQueue struct {

@@ -80,6 +80,7 @@ func (c *Change) Decode(objects []Object) (Entries, error) {
 			return all, err
 		}
 	}
+	maps.DeleteFunc(all.Stored, func(_ string, e *catalog.Entry) bool { return e.IsQueued() }) // it has no job and no rows, like a new one
 	switch {
 	case !c.ownsLeftovers(all):
 		return all, fmt.Errorf("the change of %.256s would drop a replication slot or a table that is not its own", c.Subject)

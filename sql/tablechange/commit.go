@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/sql/catalog"
 )
@@ -29,6 +30,8 @@ type Rows struct {
 type Outcome struct {
 	// Job is the id of the new one, and From its checkpoint. Either may be "".
 	Job, From string
+	// Now is the leader's time.
+	Now time.Time
 	// Rows fails if it cannot tell now.
 	Rows func(stored *catalog.Entry) (Rows, error)
 }
@@ -101,6 +104,7 @@ func (x *commit) ownJob() {
 func (x *commit) sharedJob() {
 	x.flow = *x.Next
 	x.flow.Members, x.flow.Generation = slices.Clone(x.flow.Members), x.Was.Generation+1
+	x.flow.Changed = x.Now.UTC().Truncate(time.Second)
 	attached := x.flow.Attached()
 	if len(attached) == 0 {
 		x.flow.Jobs = nil

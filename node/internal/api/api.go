@@ -49,8 +49,9 @@ type API struct {
 	Access  *Access
 	Storage *proc.Storage
 	Queries *queries.Supervisor
-	// Supervise starts a service of the node.
+	// Supervise starts a service of the node, and Wake has one take its next step now.
 	Supervise func(context.Context, actors.Service)
+	Wake      func(service string)
 
 	*members
 	*jobs
@@ -97,6 +98,7 @@ func New(scope *proc.Scope, p Parts) *API {
 	env, meta := p.Engine.Env, p.Metadata
 	a := &API{
 		Scope: scope, Access: p.Access, Storage: p.Storage, Supervise: p.Engine.Root.Supervise, Queries: p.Engine.Queries,
+		Wake: p.Engine.Root.Wake,
 		members: &members{
 			Scope: scope, meta: meta, peers: p.Peers, credentials: p.Access.Credentials, dir: p.Dir, env: env, retired: p.Retired,
 		},

@@ -31,6 +31,8 @@ type Definition struct {
 	// Dataflow is equal in tables that share a job; "" for none. Jobs have the table's checkpoints.
 	Dataflow string
 	Jobs     []string
+	// Queued says that the table has yet to join the job of its Dataflow.
+	Queued bool
 	// StoredNames are those by which these checkpoints know the table. They differ from its name after a rename.
 	StoredNames []string
 }

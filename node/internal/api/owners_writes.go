@@ -120,6 +120,8 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 		err = a.checkDrop(ctx, x, c.Key)
 	case from != nil:
 		creator, err = from.Owner, a.checkRename(ctx, x, from, nameOf(c.Key))
+	case sql.Define(c.Key, c.Text).Queued:
+		creator, err = a.checkQueued(ctx, x, u, c)
 	default:
 		err = cmp.Or(a.checkCopy(x, u, c, creator), a.checkInputs(x, u, x.ownership(c.Key, creator).Owner, a.newInputs(x, c.Key, c.Text)))
 	}
@@ -131,6 +133,21 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 			*o = x.ownership(c.Key, creator)
 		}
 	})
+}
+
+// checkQueued requires the rights that a queued table will need to join its job, and returns the owner of that job's tables.
+func (a *owners) checkQueued(ctx context.Context, x *ownerIndex, u security.User, c web.ObjectChange) (owner string, _ error) {
+	dataflow := sql.Define(c.Key, c.Text).Dataflow
+	i := slices.IndexFunc(x.all, func(o *ownedObject) bool {
+		return strings.Contains(o.text, dataflow) && o.definition().Dataflow == dataflow && !o.definition().Queued
+	})
+	if i < 0 {
+		return "", web.Conflictf("the job that %s should join has no tables", nameOf(c.Key))
+	}
+	if err := a.access.require(ctx, "queue "+nameOf(c.Key), alterOf(x.all[i].name), ""); err != nil {
+		return "", err
+	}
+	return x.all[i].Owner, a.checkInputs(x, u, x.all[i].Owner, a.newInputs(x, c.Key, c.Text))
 }
 
 // checkRename requires that the user may alter and drop an object, and that the new name has the same access rules. It is called before the

@@ -336,8 +336,8 @@ func (c *Changes) checkWrites(ctx context.Context, x *metadata.Change, p *Change
 	return err
 }
 
-// maxWrites, in bytes, leaves room for a job's record in the same command.
-const maxWrites = consensus.MaxCommand - 1<<20
+// MaxWrites limits the bytes of the objects that a change writes. It leaves room for a job's record in the same command.
+const MaxWrites = consensus.MaxCommand - 1<<20
 
 // sealedWrites returns new texts of objects as the metadata stores them.
 func (c *Changes) sealedWrites(texts map[string]string) (writes []metadata.Setting, _ error) {
@@ -349,9 +349,9 @@ func (c *Changes) sealedWrites(texts map[string]string) (writes []metadata.Setti
 		}
 		writes, size = append(writes, metadata.Setting{Key: key, Value: sealed}), size+len(key)+len(sealed)
 	}
-	if size > maxWrites {
+	if size > MaxWrites {
 		return nil, fmt.Errorf("the definitions of the job's %d tables would have %d bytes, and the limit is %d: divide them among several "+
-			"jobs", len(writes), size, maxWrites)
+			"jobs", len(writes), size, MaxWrites)
 	}
 	return writes, c.meta.Records.CheckWrites(writes)
 }

@@ -110,7 +110,7 @@ func (c *conn) login(ctx context.Context, m *pgproto3.StartupMessage, state *tls
 	_, _ = rand.Read(key)               // it never fails
 	key[0] = key[0]&0x7f | firstPID>>24 // clients take the first half for a process id
 	c.config, c.admit, c.key, c.user, c.database = cfg, admit, string(key), shown.User, cmp.Or(m.Parameters["database"], shown.User)
-	c.config.Turns, c.config.MarksUUIDs = &c.turns, c.hasDialect()
+	c.config.MarksUUIDs = c.hasDialect()
 	c.status, c.statements, c.portals, c.codecs = idle, map[string]*statement{}, map[string]*portal{}, pgtype.NewMap()
 	if err := c.configure(m.Parameters); err != nil {
 		c.fail("FATAL", sqlState(err), err)

@@ -56,7 +56,6 @@ type server struct {
 	log     *slog.Logger
 	started atomic.Int64 // the connections that have sent their startup message, and count against the limit
 	conns   sync.Map     // of *conn, by their secret keys
-	turns   session.Turns
 }
 
 // Serve answers up to limit clients of l until ctx ends. It then closes l and all connections, and waits for them.

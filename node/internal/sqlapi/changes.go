@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
@@ -110,7 +111,7 @@ func (a *Cluster) PreviewTables(ctx context.Context, p *leader.ChangePlan, job s
 	c, all, err := a.readChange(ctx, p)
 	if err == nil {
 		none := func(*catalog.Entry) (tablechange.Rows, error) { return tablechange.Rows{}, nil }
-		texts, _, err = c.Commit(all, tablechange.Outcome{Job: job, Rows: none})
+		texts, _, err = c.Commit(all, tablechange.Outcome{Job: job, Now: time.Now(), Rows: none})
 	}
 	return texts, err
 }
@@ -129,7 +130,7 @@ func (a *Cluster) CommitTables(ctx context.Context, p *leader.ChangePlan, job, f
 	if c.Next != nil && len(c.Was.Members) > 0 { // a cluster that is restored from a backup must find the new job
 		a.markSuccessor(c.Next, job)
 	}
-	texts, jobs, err := c.Commit(all, tablechange.Outcome{Job: job, From: from, Rows: a.lastRows})
+	texts, jobs, err := c.Commit(all, tablechange.Outcome{Job: job, From: from, Now: time.Now(), Rows: a.lastRows})
 	for _, t := range jobs {
 		unused = append(unused, metadata.Setting{Key: t.Job, Value: t.Table})
 	}

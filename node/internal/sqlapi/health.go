@@ -62,8 +62,9 @@ type refreshError struct {
 func (a *Cluster) tableFacts(ctx context.Context) (all []web.TableFacts) {
 	objects, _ := a.Objects(ctx) // every SQL statement reports that failure
 	tables := a.survey.tablesOf(objects)
+	all = queuedFacts(objects)
 	if len(tables) == 0 {
-		return nil
+		return all
 	}
 	if done, patience := a.startSurvey(tables); done != nil {
 		select {
@@ -81,6 +82,7 @@ func (a *Cluster) tableFacts(ctx context.Context) (all []web.TableFacts) {
 		a.noteFailedJob(&t, e.table)
 		all = append(all, t)
 	}
+	slices.SortFunc(all, func(a, b web.TableFacts) int { return slices.Compare(a.Path, b.Path) })
 	return all
 }
 

@@ -26,6 +26,9 @@ func define(key, text string) api.Definition {
 	if m.Dataflow != nil {
 		d.Dataflow = m.Dataflow.ID
 	}
+	if m.Queued != "" {
+		d.Dataflow, d.Queued = m.Queued, true
+	}
 	return d
 }
 

@@ -106,9 +106,6 @@ func (g *postgresGate) session(ctx context.Context, reader bool) session.Config 
 		configure = g.readerSession
 	}
 	cfg := configure(ctx, g.own)
-	if u, known := security.UserOf(ctx); known {
-		cfg.User = u.Encode()
-	}
 	cfg.Engine = &postgresEngine{
 		Cluster: cfg.Engine.(*sqlengine.Cluster), queryAccess: g.queryAccess(ctx), tableOwners: tableOwners{g.API},
 		read: g.ReadTable, reader: reader,

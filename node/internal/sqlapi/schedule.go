@@ -52,8 +52,26 @@ func authorOf(tokens []string, key, signed string) (u security.User, ok bool) {
 	return u, slices.ContainsFunc(tokens, func(token string) bool { return hmac.Equal([]byte(sign(token, u, key, text)), []byte(signed)) })
 }
 
+// asAuthor returns a context with the user for whom the leader has signed a text. In a cluster without users it has none.
+func (a *Cluster) asAuthor(key, text string) (context.Context, error) {
+	if a.Access.Guard == nil {
+		return a.Ctx, nil
+	}
+	token, others, err := a.Access.Credentials.HTTPTokens()
+	u, ok := authorOf(append(others, token), key, text)
+	if err != nil || !ok {
+		return nil, errors.Join(err, errors.New("it was defined without users, or with another cluster secret"))
+	}
+	return security.WithUser(a.Ctx, u), nil
+}
+
 // PutObject implements web.Catalog.
 func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) (err error) {
+	if e := catalog.Queued(c.Key, c.Text); e != nil && c.Text != c.Old {
+		if err := a.checkQueueRoom(ctx, e); err != nil {
+			return err
+		}
+	}
 	c.Text, err = a.Signed(ctx, c)
 	if err != nil {
 		return err
@@ -61,7 +79,7 @@ func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) (err error)
 	return a.API.PutObject(ctx, c)
 }
 
-// Signed implements api.TableChanger. It signs the definitions of scheduled tables, and of those in a dataflow.
+// Signed implements api.TableChanger. It signs the definitions of scheduled tables, and of those in a dataflow or its queue.
 func (a *Cluster) Signed(ctx context.Context, c web.ObjectChange) (string, error) {
 	u, known := security.UserOf(ctx)
 	if !known || c.Text == c.Old { // an equal text only checks the right to alter
@@ -84,7 +102,7 @@ func (a *Cluster) Signed(ctx context.Context, c web.ObjectChange) (string, error
 
 func inDataflow(key, text string) bool {
 	e := catalog.Continuous(key, text)
-	return e != nil && e.Materialized.Dataflow != nil
+	return e != nil && e.Materialized.Dataflow != nil || catalog.Queued(key, text) != nil
 }
 
 // attempt is a refresh of the table with this text, and the pause after it.
@@ -165,14 +183,9 @@ func (a *Cluster) refresh(statement context.Context, key string, e *catalog.Entr
 	if err != nil {
 		return err
 	}
-	ctx := a.Ctx
-	if a.Access.Guard != nil {
-		token, others, err := a.Access.Credentials.HTTPTokens()
-		u, ok := authorOf(append(others, token), key, e.Text)
-		if err != nil || !ok {
-			return errors.Join(err, errors.New("it was defined without users, or with another cluster secret: REFRESH it once by hand"))
-		}
-		ctx = security.WithUser(ctx, u)
+	ctx, err := a.asAuthor(key, e.Text)
+	if err != nil {
+		return fmt.Errorf("%w: REFRESH it once by hand", err)
 	}
 	cfg := a.sqlSession(ctx, own)
 	cfg.Store = pinned{cfg.Store, key, e.Text}

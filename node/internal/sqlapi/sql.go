@@ -39,6 +39,7 @@ func init() {
 			c := a.Cluster().(*Cluster)
 			a.Supervise(a.Ctx, c.scheduleService())
 			a.Supervise(a.Ctx, c.keeperService())
+			a.Supervise(a.Ctx, c.queueService())
 		},
 		PlanTables:   planTables,
 		Planner:      func(a *api.API) registry.PartsPlanner { return a.Cluster().(*Cluster).planJob },
@@ -63,7 +64,9 @@ type Cluster struct {
 	hurried sync.Map // the ids of the jobs that are being asked for a checkpoint
 	holds   readHolds
 	keeper  keeper
+	queue   tableQueue
 	survey  tableSurvey
+	turns   session.Turns // of all sessions in this process
 	// self calls this node's API in process, with the rights of the cluster.
 	self func() (*client.Client, error)
 }
@@ -92,7 +95,7 @@ func (a *Cluster) sqlSession(ctx context.Context, own *client.Client) session.Co
 		own = own.With(security.UserHeader, u.Encode())
 	}
 	cfg := cli.SQLSession(ctx, own)
-	cfg.Store = sessionCatalog{cfg.Store, ctx, a}
+	cfg.Store, cfg.Turns = sessionCatalog{cfg.Store, ctx, a}, &a.turns
 	engine := cfg.Engine.(*sqlengine.Cluster)
 	engine.EncryptTemporaryFiles, engine.Read, engine.Job = a.Storage.Keys != nil, a.tableReader(ctx, security.Use), a.jobReader(ctx)
 	cfg.Supervise = a.queryAccess(ctx).supervise

@@ -2,10 +2,12 @@ package sqlapi
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
@@ -20,7 +22,7 @@ const headStart = time.Second
 func (a *Cluster) readAsLeader(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
 	release := func() {}
 	defer func() { release() }()
-	return a.tables.Read(ctx, q, func(m web.TableMessage) error {
+	err := a.tables.Read(ctx, q, func(m web.TableMessage) error {
 		switch at := m.Checkpoint; {
 		case at == nil:
 		case at.State == "FAILED" && a.isRecovering(at.Job):
@@ -41,6 +43,10 @@ func (a *Cluster) readAsLeader(ctx context.Context, q web.TableQuery, send func(
 		}
 		return send(m)
 	})
+	if queued, ok := errors.AsType[tables.QueuedError](err); ok {
+		a.hurryQueue(queued.Dataflow)
+	}
+	return err
 }
 
 // hurry triggers a checkpoint of a table's job after a delay, so that its readers need not wait for its FRESHNESS.

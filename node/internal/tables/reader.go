@@ -83,7 +83,8 @@ func (r *Reader) latest(ctx context.Context, table, id, at string) (*version, er
 	if v, err = r.load(ctx, index, table, id, at); err != nil {
 		r.definitions.expire() // the cause may pass without a change of the records
 		// Either way an error is returned.
-		if now, _ := r.records.ConfirmRecords(ctx); now != index && !errors.As(err, new(*web.Conflict)) {
+		if now, _ := r.records.ConfirmRecords(ctx); now != index && !errors.As(err, new(*web.Conflict)) &&
+			!errors.As(err, new(QueuedError)) {
 			err = web.Unavailablef("%v: ask again", err) // the checkpoint, or the job, may just have been replaced
 		}
 		return nil, err

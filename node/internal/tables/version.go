@@ -87,7 +87,7 @@ func (r *Reader) load(ctx context.Context, index uint64, table, id, at string) (
 	}
 	e := tables.Find(table, func(m *catalog.Materialized) bool { return m.Serves(id) || m.Previous != nil })
 	if e == nil {
-		return nil, cmp.Or(errUnreadable(tables.Objects, table), errNoTable(table, id))
+		return nil, cmp.Or(errUnreadable(tables.Objects, table), errQueued(tables.Queued(table), id), errNoTable(table, id))
 	}
 	if job, _, _ := strings.Cut(at, "/"); at != "" && (path.Clean(at) != at || !slices.Contains(e.Materialized.Held(), job)) {
 		return nil, web.Unavailablef("its job was replaced during the query: run that again") // or its entry is about to name the job
@@ -105,6 +105,26 @@ func (r *Reader) load(ctx context.Context, index uint64, table, id, at string) (
 	}
 	v.id = id
 	return v, nil
+}
+
+// QueuedError says that a table has not joined the job of its dataflow yet. Its readers ask again.
+type QueuedError struct {
+	error
+	Dataflow string
+}
+
+// Unwrap returns a web.Unavailable.
+func (e QueuedError) Unwrap() error { return e.error }
+
+// errQueued returns nil unless e is the queued table with an id. It omits the cause of a failure, which a reader may not see.
+func errQueued(e *catalog.Entry, id string) error {
+	switch {
+	case e == nil || !e.Materialized.Serves(id):
+		return nil
+	case e.Materialized.Failure != "":
+		return web.Invalidf("it could not be added to its job: see SHOW MATERIALIZED TABLES")
+	}
+	return QueuedError{web.Unavailablef("materialized table %s is about to join its job: ask again", e.Path[2]), e.Materialized.Queued}
 }
 
 // errUnreadable returns nil unless the definition of a table cannot be decrypted. Its readers must not take it for dropped.

@@ -60,6 +60,7 @@ type stored struct {
 	key         []int
 	// readers has the scopes of the parts that read the table. Output i of node goes to readers[i].
 	readers []string
+	assumed bool // see Assume
 }
 
 // NewDataflow returns a dataflow without parts.
@@ -79,6 +80,11 @@ func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Si
 	sink.readers = &d.stored[alias].readers
 	sink.truncates = d.Captures && !d.Released
 	return sink
+}
+
+// Assume registers a table that no part writes, so that one of its readers can be planned alone. The job then cannot run.
+func (d *Dataflow) Assume(alias string, columns []types.Field, key []int) {
+	d.stored[alias] = &stored{fullName: alias, displayName: shortName(alias), columns: columns, key: key, node: &jobgraph.Node{}, assumed: true}
 }
 
 // EndPart makes the tables that the current part has written available to later ones.
@@ -211,12 +217,15 @@ func (c changes) step(columns []plan.Column) (*plan.Step, error) {
 
 // feed connects an operator to the reader's output of the table. The changes of a key stay in their subtask, and so in order.
 func (c changes) feed(to *jobgraph.Node) {
+	to.About.Title = "read " + c.displayName
+	if c.assumed {
+		return
+	}
 	if !slices.Contains(c.readers, c.reader) {
 		c.readers = append(c.readers, c.reader)
 	}
 	c.node.NoChainBefore = true // only the head of a chain may pause a backfill
 	to.NoChainBefore = true     // see Label
-	to.About.Title = "read " + c.displayName
 	var ts []types.Type
 	for _, f := range c.columns {
 		ts = append(ts, f.Type)

@@ -1,0 +1,217 @@
+package sqlapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
+)
+
+// The leader adds the tables that CREATE statements have queued to their jobs (sql/session/queue.go). The catalog is the queue, so any
+// leader continues the work. A batch is the queued tables of one dataflow and one author, with whose rights they are added.
+
+const (
+	queueService = "table-queue"
+	// A batch starts when it has not grown for queueQuiet, when it is maxQueueAge old, or when somebody waits for it.
+	queueQuiet, maxQueueAge = 500 * time.Millisecond, 15 * time.Second
+	// queuePatience is for how long a batch is tried again after an error that may pass.
+	queuePatience = 10 * time.Second
+)
+
+// tableQueue is the state of that work.
+type tableQueue struct {
+	entries map[string]seenEntry // by key; only the steps of the service use it
+
+	wanted  sync.Map // the IDs of the dataflows whose queued tables were asked for since the last step
+	busy    sync.Map // the IDs of the dataflows that get a batch now
+	failing sync.Map // by batchID, since when its attempts have failed
+}
+
+// seenEntry is an object of the catalog, and when a step has first found its text. Its table is nil unless it is queued.
+type seenEntry struct {
+	keptEntry
+	seen time.Time
+}
+
+// batchID has the ID of a dataflow, and the encoded author.
+type batchID struct{ dataflow, author string }
+
+type batch []seenEntry
+
+func (b batch) isDue(now time.Time) bool {
+	old := func(e seenEntry) bool { return now.Sub(e.seen) >= maxQueueAge }
+	recent := func(e seenEntry) bool { return now.Sub(e.seen) < queueQuiet }
+	return slices.ContainsFunc(b, old) || !slices.ContainsFunc(b, recent)
+}
+
+func (a *Cluster) queueService() actors.Service {
+	return actors.Service{Name: queueService, Every: scheduleTick, Start: func(spawn func(func())) func() {
+		return func() { a.startBatches(spawn) }
+	}}
+}
+
+// hurryQueue has the queued tables of a dataflow added now.
+func (a *Cluster) hurryQueue(dataflow string) {
+	if _, busy := a.queue.busy.Load(dataflow); !busy {
+		a.queue.wanted.Store(dataflow, true)
+		a.Wake(queueService)
+	}
+}
+
+func (a *Cluster) startBatches(spawn func(func())) {
+	var objects map[string]string
+	if a.Leading() == nil {
+		objects, _ = a.Objects(a.Ctx) // every SQL statement reports that failure
+	}
+	q, now := &a.queue, time.Now()
+	batches := q.batches(objects, now)
+	for id, b := range batches {
+		if _, wanted := q.wanted.Load(id.dataflow); !wanted && !b.isDue(now) {
+			continue
+		}
+		if _, busy := q.busy.LoadOrStore(id.dataflow, true); busy {
+			continue
+		}
+		spawn(func() {
+			defer q.busy.Delete(id.dataflow)
+			a.startBatch(id, b)
+		})
+	}
+	q.wanted.Clear()
+	for id := range q.failing.Range {
+		if batches[id.(batchID)] == nil {
+			q.failing.Delete(id)
+		}
+	}
+}
+
+// batches divides the queued tables that have not failed. It parses only what has changed.
+func (q *tableQueue) batches(objects map[string]string, now time.Time) map[batchID]batch {
+	entries, batches := map[string]seenEntry{}, map[batchID]batch{}
+	for key, text := range objects {
+		e := q.entries[key]
+		if e.text != text {
+			e = seenEntry{keptEntry{key, text, catalog.Queued(key, text)}, now}
+		}
+		entries[key] = e
+		if e.table == nil || e.table.Materialized.Failure != "" {
+			continue
+		}
+		id := batchID{dataflow: e.table.Materialized.Queued}
+		if signed, ok := strings.CutPrefix(text, authorPrefix); ok {
+			id.author, _, _ = strings.Cut(signed, " ")
+		}
+		batches[id] = append(batches[id], e)
+	}
+	q.entries = entries
+	return batches
+}
+
+// startBatch makes one attempt. It stores the failures that are final, also after a panic.
+func (a *Cluster) startBatch(id batchID, b batch) {
+	var failed map[string]error
+	err := errors.New("it has panicked")
+	defer func() {
+		if !a.queue.givesUp(id, err) || a.Ctx.Err() != nil {
+			err = nil
+		}
+		for _, e := range b {
+			if cause := cmp.Or(failed[e.table.Name()], err); cause != nil {
+				a.failQueued(e.keptEntry, cause)
+			}
+		}
+	}()
+	slices.SortFunc(b, func(x, y seenEntry) int { return cmp.Compare(x.key, y.key) })
+	failed, err = a.startAsAuthor(b)
+}
+
+// givesUp notes the outcome of an attempt, and reports whether it is a final failure.
+func (q *tableQueue) givesUp(id batchID, err error) bool {
+	if err == nil || errors.Is(err, session.ErrOutdated) || errors.Is(err, session.ErrPending) {
+		q.failing.Delete(id)
+		return false
+	}
+	since, _ := q.failing.LoadOrStore(id, time.Now())
+	// A change that has stopped the job in vain is not repeated.
+	return errors.Is(err, session.ErrRolledBack) || errors.Is(err, session.ErrSuspended) || errors.Is(err, session.ErrNotPermitted) ||
+		time.Since(since.(time.Time)) >= queuePatience
+}
+
+func (a *Cluster) startAsAuthor(queued batch) (failed map[string]error, _ error) {
+	own, err := a.self()
+	if err != nil {
+		return nil, err
+	}
+	ctx, tables := a.Ctx, []*catalog.Entry{}
+	for _, e := range queued {
+		ctx, err = a.asAuthor(e.key, e.text) // each signature is checked, and all name one user
+		if err != nil {
+			return nil, err
+		}
+		tables = append(tables, e.table)
+	}
+	cfg := a.sqlSession(ctx, own)
+	cfg.Unused = func(text string) { a.Log.Debug("a warning about queued tables", "warning", secret.Scrub(text)) } // CREATE has given it
+	return session.New(cfg).StartQueued(ctx, tables)
+}
+
+// failQueued stores why a table has not joined its job.
+func (a *Cluster) failQueued(e keptEntry, cause error) {
+	m := *e.table.Materialized
+	m.Failure = "it could not be added to its job: " + strings.ToValidUTF8(secret.Scrub(cause.Error()), "?")
+	if _, err := a.rewrite(a.Ctx, e, m); err == nil { // otherwise the entry has changed, or the next attempt fails too
+		a.Log.Warn("a queued materialized table has failed", "table", e.table.Name(), "error", m.Failure)
+	}
+}
+
+// The sizes in bytes by which checkQueueRoom estimates a member's place in the list of each entry, beside its name, and what else its own
+// entry gains.
+const listedBytes, startedBytes = 34, 1000
+
+// checkQueueRoom refuses to queue a table if one command may not hold the entries of its dataflow afterwards. The statement then asks for
+// a change of its own, which finds out.
+func (a *Cluster) checkQueueRoom(ctx context.Context, e *catalog.Entry) error {
+	objects, err := a.Objects(ctx)
+	if err != nil {
+		return err
+	}
+	objects[e.Key()] = e.Text
+	size, tables, queued, queuedList, list := 0, 0, 0, 0, 0
+	for key, text := range objects {
+		if !strings.Contains(text, e.Materialized.Queued) {
+			continue
+		}
+		size, tables, list = size+len(text), tables+1, list+len(key)+listedBytes
+		if catalog.MayBeQueued(text) {
+			queued, queuedList = queued+1, queuedList+len(key)+listedBytes
+		}
+	}
+	size += queued*(list+startedBytes) + (tables-queued)*queuedList
+	if a.Storage.Keys != nil { // base64
+		size += size / 3
+	}
+	if size > leader.MaxWrites {
+		return web.Invalidf("the job of %s has too many tables to queue another", e.Path[2])
+	}
+	return nil
+}
+
+// queuedFacts describes the queued tables among the objects of the catalog.
+func queuedFacts(objects map[string]string) (all []web.TableFacts) {
+	for key, text := range objects {
+		if e := catalog.Queued(key, text); e != nil {
+			all = append(all, factsOf(e, surveyedTable{TableStatus: session.QueuedStatus}))
+		}
+	}
+	return all
+}

@@ -1,0 +1,275 @@
+package node
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/web"
+)
+
+const (
+	queuedNote = "it is queued"
+	// largeJob is the number of tables from which a job queues further ones.
+	largeJob = 16
+)
+
+// growJob adds tables over base to its job, which has no others, until the job is large.
+func growJob(s *pgSession, base string) {
+	s.t.Helper()
+	for i := 1; i < largeJob; i++ {
+		s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE m%d%sSELECT COUNT(*) AS n FROM %s", i, eachSecond, base), "")
+	}
+	if strings.Contains(s.notices, queuedNote) {
+		s.t.Fatalf("a small job has queued a table: %s", s.notices)
+	}
+}
+
+// queue creates a table, which must be queued.
+func queue(s *pgSession, name, query string) {
+	s.t.Helper()
+	s.notices = ""
+	s.expect("CREATE MATERIALIZED TABLE "+name+eachSecond+query, "")
+	if !strings.Contains(s.notices, queuedNote) {
+		s.t.Fatalf("%s is not queued: %s", name, s.notices)
+	}
+}
+
+func (r *changeRig) createLargeJob() *pgSession {
+	s := r.createBag()
+	growJob(s, "bag")
+	return s
+}
+
+func (r *changeRig) changes() int { return len(r.last().p.Metadata.Records.Changes()) }
+
+func TestSeriesOfCreatesSharesAChange(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		s := r.createLargeJob()
+		before := r.changes()
+		queue(s, "z9", "SELECT COUNT(*) AS n FROM bag")
+		for i := 8; i > 0; i-- { // the order of their names is not that of their inputs
+			queue(s, fmt.Sprint("z", i), fmt.Sprint("SELECT SUM(n) AS n FROM z", i+1))
+		}
+		// None of these needs the job.
+		s.expect("CREATE VIEW v AS TABLE z1; ALTER VIEW v RENAME TO w; DROP MATERIALIZED TABLE IF EXISTS nothing", "")
+		s.expect("DESCRIBE z1", "~n|")
+		s.expect("SHOW MATERIALIZED TABLES LIKE 'z1'", "z1|FILLING|||||it is queued, and about to join its job")
+		s.expect("CREATE MATERIALIZED TABLE z1 AS TABLE bag", "!already exists")
+		r.cli(0, "about to join its job", "why", "z1")
+		if r.changes() != before {
+			t.Fatal("a statement has not left the queue alone")
+		}
+		awaitState(s, "z1", "RUNNING") // nobody has asked for its rows
+		if r.changes() != before+1 || runningJobs(s) != 1 || jobOfTable(s, "z1") != jobOfTable(s, "bag") {
+			t.Errorf("nine tables took %d changes: %s", r.changes()-before, s.run("SHOW MATERIALIZED TABLES"))
+		}
+		r.advances("TABLE w")
+
+		began := time.Now()
+		wait.Until(t, "the series is over", func() bool { return time.Since(began) > 30*time.Second })
+		s.notices = ""
+		s.expect("CREATE MATERIALIZED TABLE lone AS TABLE bag", "")
+		if !strings.Contains(s.notices, "refreshes it") {
+			t.Errorf("a lone table has not started at once: %s", s.notices)
+		}
+	})
+}
+
+// Each statement that needs a queued table, or the readers of its input, behaves as if the table had started.
+func TestStatementsWaitForQueuedTables(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=2")
+		s := r.createLargeJob()
+		s.expect("CREATE TABLE once (k INT) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '"+t.TempDir()+"')", "")
+		s.expect("CREATE DATABASE other", "")
+		for i, c := range [][3]string{
+			{"TABLE m1", "SELECT @.n - m1.n FROM @, m1", "0"},
+			{"SELECT g, COUNT(*) AS n FROM bag GROUP BY g", "SELECT n FROM @ WHERE g = 'a'", "1"},
+			{"TABLE m2", "DROP MATERIALIZED TABLE m2", "!is read by @"},
+			{"TABLE m3", "DROP MATERIALIZED TABLE m3 CASCADE; SHOW MATERIALIZED TABLES LIKE '@'", ""},
+			{"SELECT n FROM m1, once", "DROP TABLE once", "!is read by the materialized table @"},
+			{"TABLE m4", "ALTER MATERIALIZED TABLE m4 RENAME TO renamed; TABLE @", "1"},
+			{"TABLE m5", "ALTER MATERIALIZED TABLE m5 AS SELECT n FROM @", "!which depends on it"},
+			{"TABLE m6", "ALTER MATERIALIZED TABLE @ SUSPEND; SHOW MATERIALIZED TABLES LIKE '@'", "~SUSPENDED"},
+			{"TABLE m6", "CREATE OR ALTER MATERIALIZED TABLE @ AS SELECT n + 1 AS n FROM m6; TABLE @", "2"},
+			{"TABLE bag", "CREATE INDEX by_n ON @ (n); SELECT g FROM @ WHERE n = 1", "a"},
+			{"TABLE m7", "CREATE MATERIALIZED TABLE apart AS SELECT @.n FROM @, feed WHERE @.n = feed.n; TABLE apart", "1"},
+			{"TABLE m8", "DROP MATERIALIZED TABLE @; SHOW MATERIALIZED TABLES LIKE '@'", ""},
+		} {
+			name := fmt.Sprint("q", i)
+			queue(s, name, c[0])
+			s.expect(strings.ReplaceAll(c[1], "@", name), strings.ReplaceAll(c[2], "@", name))
+		}
+		queue(s, "other.q", "TABLE m1")
+		s.expect("DROP DATABASE other CASCADE", "!write DROP MATERIALIZED TABLE first")
+		r.cli(0, "1 row", "sql", "-e", "TABLE other.q")
+		r.advances("TABLE q5")
+	})
+}
+
+func TestQueuedTablesGetTheSameWarnings(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		s := r.createBag()
+		const query = "SELECT a.g FROM bag a JOIN bag b ON a.g = b.g AND ABS(a.n - b.n) < 5"
+		s.notices = ""
+		s.expect("CREATE MATERIALIZED TABLE t"+eachSecond+query, "")
+		direct, _, _ := strings.Cut(s.notices, "materialized table t is created")
+		s.expect("DROP MATERIALIZED TABLE t", "")
+		growJob(s, "bag")
+		queue(s, "t", query)
+		if got, _, _ := strings.Cut(s.notices, "materialized table t is created"); got != direct || direct == "" {
+			t.Errorf("got %q, want %q", got, direct)
+		}
+	})
+}
+
+// A table whose rows would depend on when it starts, or that would not share the job, is not queued.
+func TestOnlyTablesOfTheJobAreQueued(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=4")
+		s := r.createLargeJob()
+		s.expect("ALTER MATERIALIZED TABLE m1 SUSPEND", "")
+		for i, query := range []string{"TABLE m1", "SELECT g FROM bag UNION ALL SELECT g FROM feed", "SELECT t1.g FROM t1, m2"} {
+			s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE t%d AS %s", i, query), "")
+		}
+		if strings.Contains(s.notices, queuedNote) {
+			t.Error(s.notices)
+		}
+	})
+}
+
+func TestConcurrentCreatesShareAChange(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 3)
+		s := r.createLargeJob()
+		const tables = 8 // two statements create the first one
+		before := r.changes()
+		sessions, results := make([]*pgSession, tables+1), make([]string, tables+1)
+		var all sync.WaitGroup
+		for i := range sessions {
+			c := pgConnect(t, r.ports[i%3], "")
+			if sessions[i] = c; i%2 == 1 {
+				c.expect("SET 'state.backend.type' = 'pebble'", "")
+			}
+			all.Go(func() {
+				results[i] = c.run(fmt.Sprintf("CREATE MATERIALIZED TABLE t%d AS SELECT g, SUM(n) + %[1]d AS n FROM bag GROUP BY g", i%tables))
+			})
+		}
+		all.Wait()
+		if (results[0] == "") == (results[tables] == "") || strings.Join(results[1:tables], "") != "" {
+			t.Fatalf("only one of the statements with the same name must fail: %q", results)
+		}
+		for i, c := range sessions {
+			s.expect(fmt.Sprint("SELECT n FROM t", i%tables), fmt.Sprint(1+i%tables))
+			if strings.Contains(c.notices, "state.backend.type") != (i%2 == 1) {
+				t.Errorf("statement %d has the notices %q", i, c.notices)
+			}
+		}
+		if n := r.changes() - before; n > 2 || runningJobs(s) != 1 {
+			t.Errorf("%d tables took %d changes, and %d jobs run", tables, n, runningJobs(s))
+		}
+	})
+}
+
+func TestQueueSurvivesKills(t *testing.T) {
+	for step := 1; step <= 2; step++ {
+		for _, after := range []bool{false, true} {
+			bubble.Run(t, fmt.Sprint("step ", step, " after ", after), func(t *testing.T) {
+				r := newChangeRig(t, 3)
+				s := r.createLargeJob()
+				r.kill(0, step, after, func(string) {
+					queue(s, "one", "TABLE m1")
+					queue(s, "two", "TABLE one")
+				})
+				awaitState(r.session(), "two", "RUNNING")
+				r.settled()
+				r.advances("TABLE two")
+			})
+		}
+	}
+}
+
+func TestQueuedTablesFailAlone(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		s := r.createLargeJob()
+		dir := t.TempDir()
+		addInput(t, dir, "1", "7\n")
+		declare := "CREATE TABLE factors (f INT) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '" + dir + "')"
+		s.expect(declare, "")
+		queue(s, "bad", "SELECT n * f AS n FROM m1, factors")
+		queue(s, "above", "TABLE bad")
+		queue(s, "dropped", "TABLE bad")
+		queue(s, "good", "TABLE m1")
+		objects, _ := r.last().Objects(t.Context())
+		// As a DROP that has looked for readers just before the CREATE.
+		if err := r.last().PutObject(t.Context(), web.ObjectChange{Key: tableKey("factors"), Old: objects[tableKey("factors")]}); err != nil {
+			t.Fatal(err)
+		}
+		s.expect("TABLE above", "!its input bad has failed")
+		r.advances("TABLE good")
+		s.expect("SHOW MATERIALIZED TABLES LIKE 'bad'", "~FAILED|||||it could not be added to its job: materialized table bad reads factors")
+		s.expect("CREATE MATERIALIZED TABLE more AS TABLE bad", "!RESUME it, or drop it")
+		s.expect("ALTER MATERIALIZED TABLE above RESUME", "!materialized table bad has failed")
+		r.cli(0, "ALTER MATERIALIZED TABLE `bad` RESUME", "why", "bad")
+		s.expect("DROP MATERIALIZED TABLE dropped; SHOW MATERIALIZED TABLES LIKE 'dropped'", "")
+		s.expect(declare+"; ALTER MATERIALIZED TABLE bad RESUME; ALTER MATERIALIZED TABLE above RESUME", "")
+		s.await("TABLE above", "14")
+
+		r.at(2, func(func() (any, error)) (any, error) { return metadata.ErrExists, nil })
+		before := r.changes()
+		queue(s, "undone", "TABLE m1")
+		s.expect("TABLE undone", "!rolled back")
+		r.advances("TABLE good")
+		if r.changes() != before+1 {
+			t.Errorf("a change that was rolled back was tried %d times", r.changes()-before)
+		}
+		s.expect("ALTER MATERIALIZED TABLE undone RESUME", "")
+		r.advances("TABLE undone")
+	})
+}
+
+func TestQueuedTablesHaveTheirAuthorsRights(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := startTeams(t, twoTeams)
+		ann, root := c.pg("ann"), c.pg("root")
+		createPay(ann)
+		growJob(ann, "pay")
+		queue(root, "by_root", "TABLE pay")
+		queue(ann, "by_ann", "TABLE by_root")
+		forged := strings.ReplaceAll(c.definition("by_ann"), "by_ann", "forged") // with ann's signature
+		login := c.rest("bob")
+		put := login.call("POST", "https://"+c.Access.Address+"/weir/v1/catalog", web.ObjectChange{Key: tableKey("forged"), Text: forged})
+		if !strings.Contains(put, ofBilling) || c.definition("forged") != "" {
+			t.Errorf("bob has queued a table for the job of another team: %s", put)
+		}
+		ann.expect("TABLE by_ann", "a|4711")
+		c.expectOwner("group:billing", "by_root", "by_ann")
+		if users := c.weir("root", "changes"); !strings.Contains(users, "root") || runningJobs(root) != 1 {
+			t.Errorf("root's table was not added as root: %s", users)
+		}
+	})
+}
+
+func TestQueuedTablesCopyTheirSources(t *testing.T) {
+	a := attachShop(t, shopSchema+"; CREATE TABLE extra (id int PRIMARY KEY); INSERT INTO extra VALUES (1)")
+	a.create("ids", "SELECT id FROM shop.public.orders", "")
+	growJob(a.s, "ids")
+	queue(a.s, "totals", "SELECT name, sum(cents) AS cents FROM shop.public.orders o JOIN shop.public.customers c ON c.id = customer GROUP BY 1")
+	a.exec("UPDATE orders SET cents = 11 WHERE id = 1; INSERT INTO extra VALUES (2)")
+	queue(a.s, "total", "SELECT sum(cents) + (SELECT count(*) FROM shop.public.extra) AS n FROM totals")
+	a.s.await("TABLE total", "63")
+	a.exec("DELETE FROM orders WHERE id = 3")
+	a.s.await("TABLE total", "33")
+	if runningJobs(a.s) != 1 {
+		t.Error(a.s.run("SHOW JOBS"))
+	}
+}
