@@ -327,7 +327,7 @@ func TestDialectRefusesByName(t *testing.T) {
 		"SELECT round(q / 7), q / 7 FROM (SELECT 1 / 3.0 q) u":          "digits of this quotient",
 		"SELECT stddev(m / sign(-2.50)) FROM t":                         "digits of this quotient",
 		"SELECT '\u2003' ~ '\\s'":                                       "white space outside ASCII",
-		"SELECT ln(n) FROM t":                                           "ln of a numeric",
+		"SELECT ln(q) FROM (SELECT 1 / 3.0 q) u":                        "ROUND the result",
 		"SELECT nth_value(i, 2) OVER () FROM t":                         "nth_value",
 		"SELECT i FROM t FOR UPDATE":                                    "lock no rows",
 		"SELECT o, bit_or(i) FROM t GROUP BY o":                         "the aggregate bit_or",

@@ -38,6 +38,8 @@ func (b *binder) math(name string, args []value) (_ value, ok bool) {
 		return b.arithmetic("%", v, args[1]), true
 	case transcendentals[name] != "" && len(args) == 1+strings.Count(transcendentals[name], "POWER"):
 		return b.transcendental(name, args), true
+	case name == "log" && len(args) == 2 && !isFloating(v.kind) && !isFloating(args[1].kind):
+		return b.numericFunction(name, args), true
 	case rounds && len(args) == 1 && v.kind != types.Decimal:
 		f := func(a []types.Value) (types.Value, error) { return rounding.float(a[0].(float64)), nil }
 		return b.of(b.call(name, double, f, b.convert(v, types.Double).x)), true
@@ -105,13 +107,13 @@ func (b *binder) rounded(name string, v value, decimals expr.Expr) value {
 	return r
 }
 
-// transcendental checks the domain and the range of Flink's function.
+// transcendental binds a function of doubles to Flink's, and checks its domain and its range.
 func (b *binder) transcendental(name string, args []value) value {
 	has := func(k func(types.Kind) bool) bool {
 		return slices.ContainsFunc(args, func(v value) bool { return k(v.kind) })
 	}
 	if has(func(k types.Kind) bool { return k == types.Decimal }) && !has(isFloating) {
-		b.fail("%s of a numeric is not supported in PostgreSQL's dialect: cast it to double precision", name)
+		return b.numericFunction(name, args)
 	}
 	var operands []expr.Expr
 	for _, v := range args {

@@ -177,8 +177,8 @@ func (b *binder) spellOrEstimate(v value) value {
 func (b *binder) certain(v value) value {
 	switch v.certainty {
 	case estimated:
-		b.fail("the last digits of this quotient, average or deviation depend on the decimals of a numeric without a precision, which are "+
-			"not known: ROUND the result, cast the column to a type such as numeric(20, 4), %s", plainAdvice)
+		b.fail("the last digits of this quotient, average, deviation, power or logarithm depend on the decimals of a numeric without a "+
+			"precision, which are not known: ROUND the result, cast the column to a type such as numeric(20, 4), %s", plainAdvice)
 	case terminating:
 		return b.decided("numeric certain", v, func(n numeric) numeric { return n })
 	default:
