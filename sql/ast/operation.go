@@ -21,8 +21,9 @@ func (*Operation) expr() {}
 // UUID is in the field Interval of the string type of a cast to uuid.
 const UUID = "uuid"
 
-// ElementPosition is the hidden column by which an aggregate of JSON keeps the order of an unnested array.
-const ElementPosition = "$element position"
+// ElementPosition is the hidden column by which an aggregate of JSON keeps the order of an unnested array. Its zero byte keeps it
+// apart from the names of users.
+const ElementPosition = "$element\x00position"
 
 // ScalarColumn returns the column that the alias of a function of JSON in FROM also names, or "".
 func (u *Unnest) ScalarColumn() string {

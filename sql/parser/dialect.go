@@ -206,6 +206,8 @@ func (p *parser) dialectPrimary() ast.Expr {
 	switch after := p.ahead(1); {
 	case t.upper == "FLINK" && after.isSymbol("("):
 		return p.flinkConstant()
+	case t.upper == "OPERATOR" && after.isSymbol("("):
+		return p.qualifiedSign()
 	case t.upper == "FUNCTION" && after.kind == quoted && p.ahead(2).isSymbol("."):
 		return p.inlinedCall()
 	case xmlFunctions[t.upper] && after.isSymbol("("):

@@ -289,9 +289,8 @@ func (p *parser) postfix(x ast.Expr) ast.Expr {
 		case p.acceptSymbol("::"):
 			x = p.shortCast(x, operand)
 		case p.acceptSymbol("["):
-			i := p.expr()
-			p.expectSymbol("]", "after the index")
-			x = &ast.Index{At: p.at(x.Pos()), X: x, Index: i}
+			_, isIndex := x.(*ast.Index)
+			x = p.subscript(x, isIndex && chain > 0)
 		case p.isSymbol(".") && !p.ahead(1).isSymbol("*"):
 			p.next()
 			name := p.fieldName()

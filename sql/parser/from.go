@@ -130,11 +130,27 @@ func (p *parser) tablePrimary() ast.TableExpr {
 	if p.isSymbol("(") {
 		f := &ast.TableFunc{Lateral: isLateral, Call: p.call(name)}
 		f.Call.At = p.at(name.Start)
+		if p.dialect != nil && p.columnDefinitionsFollow() {
+			refuseInDialect(f.Call, "the table function "+name.Last()+", like any with a column definition list,")
+		}
 		f.Alias = p.tableAlias()
 		f.At = p.at(t.start)
 		return f
 	}
 	return p.tableRef(t.start, name)
+}
+
+// columnDefinitionsFollow reports whether the alias that follows gives its columns types, as in [AS] [t] (id integer).
+func (p *parser) columnDefinitionsFollow() bool {
+	isName := func(t token) bool { return t.kind == word || t.kind == quoted }
+	n := 0
+	if p.isWord("AS") {
+		n++
+	}
+	if isIdent(p.ahead(n)) {
+		n++
+	}
+	return n > 0 && p.ahead(n).isSymbol("(") && isName(p.ahead(n+1)) && isName(p.ahead(n+2))
 }
 
 // tableName is a name, or that of a function, which may be a reserved word.

@@ -315,11 +315,15 @@ func columnName(x ast.Expr) (name string, firm bool) {
 		}
 		return "case", false
 	case *ast.Operation:
-		if x.Name != "CAST" {
+		if x.Name == "SLICE" {
+			return columnName(x.Args[0])
+		} else if x.Name != "CAST" {
 			break
 		}
 		if name, firm := columnName(x.Args[0]); firm {
 			return name, true
+		} else if len(x.Args) > 1 { // see sourceCast
+			return x.Args[1].(*ast.Literal).Text, false
 		}
 		to := cmp.Or(x.To.Elem, &x.To)
 		if to.Kind == types.Varchar && to.Interval != "" {

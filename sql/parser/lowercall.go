@@ -36,7 +36,9 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		return l.inline(c, f)
 	}
 	name := l.passRow(c, functionName(c))
-	if len(c.Name.Parts) > 1 && !extensionFunctions[name] { // only a stored function has such a name
+	if isCitextExtreme(c) {
+		c.Args[0] = operationOf(c.Args[0], "OF CITEXT", c.Args[0])
+	} else if len(c.Name.Parts) > 1 && !extensionFunctions[name] { // only a stored function has such a name
 		name = strings.Join(c.Name.Parts, ".")
 	}
 	if c.JSON != nil || c.IgnoreNulls || c.RespectNulls {

@@ -3,6 +3,7 @@ package parser
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -89,8 +90,11 @@ func (l *lowering) onlySubquery() (q *ast.Query, a ast.Alias) {
 	return q, a
 }
 
-// wholeRow returns the json of a row if x is the alias of onlySubquery, or else nil.
+// wholeRow returns the json of a row if x is ROW(…) or the alias of onlySubquery, or else nil.
 func (l *lowering) wholeRow(x ast.Expr) ast.Expr {
+	if fields, ok := x.(*ast.RowExpr); ok {
+		return anonymousRow(fields)
+	}
 	_, a := l.onlySubquery()
 	var parts []string
 	if r, ok := x.(*ast.Ref); ok && !slices.Contains(a.Columns, a.Name) {
@@ -108,6 +112,18 @@ func (l *lowering) wholeRow(x ast.Expr) ast.Expr {
 	return row
 }
 
+// anonymousRow returns the json of ROW(…), whose fields PostgreSQL names f1, f2 and so on.
+func anonymousRow(fields *ast.RowExpr) ast.Expr {
+	row := operationOf(fields, "JSON ROW")
+	for i, x := range fields.Items {
+		if inner, ok := x.(*ast.RowExpr); ok {
+			x = anonymousRow(inner)
+		}
+		row.Args = append(row.Args, &ast.Literal{At: row.At, Kind: ast.String, Text: "f" + strconv.Itoa(i+1)}, x)
+	}
+	return row
+}
+
 var takesRows = set("row_to_json to_json to_jsonb json_agg jsonb_agg")
 
 // passRow replaces a whole row among the arguments of a call, and returns the name of the function to call then.
@@ -119,7 +135,7 @@ func (l *lowering) passRow(c *ast.Call, name string) string {
 		}
 	}
 	if name == "row_to_json" {
-		refuseInDialect(c, "row_to_json, except of the only subquery in FROM if that lists its columns,")
+		refuseInDialect(c, "row_to_json, except of ROW(…), or of the only subquery in FROM if that lists its columns,")
 	}
 	return name
 }
@@ -135,6 +151,8 @@ func (l *lowering) jsonAggregate(c *ast.Call, name string) ast.Expr {
 	entry := operationOf(c, "JSON ENTRY", c.Args...)
 	if o, ok := c.Args[0].(*ast.Operation); ok && o.Name == "JSON ROW" {
 		entry.Name = "JSON ROW ENTRY"
+	} else if c.Distinct {
+		entry.Name = "JSON SET ENTRY"
 	}
 	list := callOf(c, "ARRAY_AGG", entry)
 	list.Filter, list.Over, list.OrderBy = c.Filter, c.Over, c.OrderBy

@@ -10,8 +10,12 @@ var builtInTypes = set(`BIT BOX CHAR CHARACTER CIDR CIRCLE DATERANGE INET INT2VE
 MONEY NAME NUMRANGE OID OIDVECTOR PATH PG_CATALOG PG_LSN POINT POLYGON REGCLASS REGCONFIG REGNAMESPACE REGPROC REGPROCEDURE REGROLE REGTYPE
 TID TIMETZ TSQUERY TSRANGE TSTZRANGE TSVECTOR UNKNOWN VARBIT XID XML`)
 
-// namesSourceType reports whether x is a constant, and the type that follows may be one that a source database defines.
+// namesSourceType reports whether the type that follows is citext, or else whether x is a constant and the type may be one that a source
+// database defines.
 func (p *parser) namesSourceType(x ast.Expr) bool {
+	if x != nil && (p.isWord("CITEXT") || p.ahead(1).isSymbol(".") && p.ahead(2).isWord("CITEXT")) {
+		return true
+	}
 	constant := false
 	switch x := x.(type) {
 	case *ast.Literal:

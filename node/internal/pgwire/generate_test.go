@@ -75,7 +75,7 @@ var grammar = map[string][2]string{
 	"L": {"'{1,NULL,7}'::int[];ARRAY[]::bigint[];NULL::int[]", "ARRAY[{I}, {I}];ARRAY[{X}]::int[];coalesce({L}, {L})"},
 	"U": {"", "ARRAY[{T}, {T}];string_to_array({T}, {T});regexp_match({T}, {RE})"},
 	"R": {"", "{L};{U};ARRAY[{M}, {M}];ARRAY[{B}];({L})[{K}];({U})[{K}];(ARRAY[{Y}, {Y}])[{K}];cardinality({L});array_length({U}, {K});" +
-		"array_to_string({L}, {T});array_to_string({U}, {T});{I} = ANY({L});{T} <> ALL({U})"},
+		"array_to_string({L}, {T});array_to_string({U}, {T});{I} = ANY({L});{T} <> ALL({U});({L})[{K}:{K}];({U})[:{K}];({U})[{K}:]"},
 
 	"DOC": {`'null';'1';'1.0';'-2.5e1';'"a"';'true';'[]';'{}';' [1, "a",null ,[1.00],{"a":1}]';'["a","b"]';'[1]';'{"a":1}';NULL;` +
 		`'{"b":{"a":[0,2]}, "a":null,"Ann":"\u00e9\t","1":2}';'{"a":{"a":1},"a":[true,"b"]}'`, ""},
@@ -100,7 +100,16 @@ var grammar = map[string][2]string{
 		"array_remove({L}, {K});array_remove({U}, {T});array_remove(ARRAY[{E}], NULL)"},
 	"FM":       {";FM", ""},
 	"DIGITS":   {"9;999;0;000;909;9,999;0G000;99,990;9,999,999,999", ""},
-	"DECIMALS": {";.9;.00;D99;.099;.909%", ""},
+	"DECIMALS": {";.9;.00;D99;.099;.909%;.9999990", ""},
+	"SIGN":     {";;S;MI;PL;SG;mi", ""},
+	"TEXT":     {`;;;$; ;%;"a b";€-`, ""},
+	"NUMBER":   {"{FM}{TEXT}{SIGN}{TEXT}{DIGITS}{DECIMALS};{FM}{TEXT}{DIGITS}{DECIMALS}{TEXT}{SIGN}{TEXT};{FM}{DIGITS}{DECIMALS}PR{TEXT}", ""},
+	"POSITIVE": {"abs(n) + 0.01;abs(m) + 1e-7;id * 0.3;1 + id * 1e-9;1 - id * 0.02;id * 1e13;10.0;0.5;id / 7.0;(100 * id)::numeric", ""},
+	"MATH": {"", "sqrt({POSITIVE});sqrt({N});ln({POSITIVE});log({POSITIVE});log({POSITIVE}, {POSITIVE});exp({N} % 300);power({N}, {K});" +
+		"power({POSITIVE}, {N} % 20);({POSITIVE}) ^ (id * 0.5);power({X}, {X} % 9)"},
+	"QN": {"", "SELECT to_char({Y}, '{NUMBER}') FROM t ORDER BY id;SELECT to_char(({Y} * 1234.567)::real, '{NUMBER}') FROM t ORDER BY id;" +
+		"SELECT to_char({F} * 12345678.9e4, '{FM}99999999{DIGITS}{DECIMALS}{SIGN}') FROM t ORDER BY id;" +
+		"SELECT ({MATH})::text FROM t ORDER BY id;SELECT ({MATH})::text FROM t ORDER BY id"},
 	"QJ": {"", "SELECT {JX} FROM t ORDER BY id;SELECT {JX} FROM t ORDER BY id;SELECT {JX} FROM t WHERE id = 1;SELECT {JG} FROM t;" +
 		"SELECT {CX} FROM t ORDER BY id;SELECT {CX} FROM t ORDER BY id;SELECT to_char({Y}, '{FM}{DIGITS}{DECIMALS}') FROM t ORDER BY id;" +
 		"SELECT id FROM t ORDER BY {JB} {DIR}, id;SELECT k -> {STEP}, k FROM (SELECT id, {JB} AS k FROM t) u ORDER BY id"},
@@ -131,7 +140,7 @@ var grammar = map[string][2]string{
 		"BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING;BETWEEN 2 FOLLOWING AND 1 FOLLOWING", ""},
 	"DIR": {"ASC;DESC;NULLS FIRST;DESC NULLS LAST", ""},
 	"Q": {"", "SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
-		"SELECT id FROM t WHERE {B} ORDER BY 1;{QJ};{QJ};{QJ};{QJ};{QJ};{QJ};{QA};{QA};{QA};" +
+		"SELECT id FROM t WHERE {B} ORDER BY 1;{QJ};{QJ};{QJ};{QJ};{QJ};{QJ};{QA};{QA};{QA};{QN};{QN};" +
 		"SELECT {G} FROM t;SELECT {G}, {G} FROM t WHERE {B};SELECT {C} AS k, {G} FROM t GROUP BY k ORDER BY k {DIR};" +
 		"SELECT {C}, {G} FROM t GROUP BY 1 ORDER BY 1;SELECT id, {C} AS k FROM t ORDER BY k {DIR}, id LIMIT 3;" +
 		"SELECT DISTINCT {C} FROM t ORDER BY 1;SELECT DISTINCT ON (k) {C} AS k, id FROM t ORDER BY k, id DESC;" +

@@ -84,6 +84,7 @@ func (b *Binder) Query(q *ast.Query) (*logical.Node, error) {
 
 func (b *Binder) query(q *ast.Query) (n *logical.Node, _ error) {
 	err := b.bind(q, func(p *pass) error {
+		p.forClient = q.RepeatsNames
 		r, err := p.query(q, nil, orderOfFinal)
 		if err == nil {
 			n = p.whole(r)
@@ -167,6 +168,7 @@ type pass struct {
 	asked       *asked // of the current SELECT
 	alive       *lifetimes
 	complete    bool // all columns stay: an error can say more then
+	forClient   bool // the statement is a query in PostgreSQL's dialect that is not stored
 	dialect     dialect
 	typeCheck   typeCheck
 	// now is the time of a query in PostgreSQL's dialect, which is the same for all rows; zero for a job that reads the clock.

@@ -55,7 +55,7 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 				"the tables instead", r.Name.Last())
 		}
 		if len(f.rest) == 0 {
-			return &expr.Column{Index: f.column, Name: f.field.Name, T: f.field.Type}, nil
+			return &expr.Column{Index: f.column, Name: shownName(f.field), T: f.field.Type}, nil
 		}
 		field := numbered(r.At, f.column)
 		for _, part := range f.rest {
@@ -64,6 +64,14 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 		return expr.Bind(field, x)
 	}
 	return x
+}
+
+// shownName is the name of a column in plans. That of a hidden column has a blank in place of its zero byte.
+func shownName(f logical.Field) string {
+	if isSortKey(f) || f.Name == ast.ElementPosition {
+		return strings.Replace(f.Name, "\x00", " ", 1)
+	}
+	return f.Name
 }
 
 // name is how a column was called.

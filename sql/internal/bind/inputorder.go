@@ -30,8 +30,8 @@ type sortKey struct {
 	column int
 }
 
-// sortKeyPrefix begins the names of the hidden columns.
-const sortKeyPrefix = "$sort key "
+// sortKeyPrefix begins the names of the hidden columns. Its zero byte keeps them apart from the names of users.
+const sortKeyPrefix = "$sort key\x00"
 
 func isSortKey(c logical.Field) bool { return strings.HasPrefix(c.Name, sortKeyPrefix) }
 

@@ -28,7 +28,7 @@ func (p *pass) postgresExpr(e ast.Expr, s *scope, x *expr.Scope) (expr.Expr, err
 	}
 	computed := func(e ast.Expr) bool { _, _, ok := s.knows(e); return ok }
 	isHstore := func(e ast.Expr) bool {
-		if _, isColumn := e.(*ast.Ref); p.Settings.SourceTypes == nil && p.insertNeeds == nil {
+		if _, isColumn := e.(*ast.Ref); !p.knowsSourceTypes() {
 			return isColumn // a view is checked when it is read
 		}
 		found := isHstoreColumn(e, s)

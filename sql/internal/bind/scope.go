@@ -266,7 +266,7 @@ func (s *scope) names() string {
 	var all []string
 	for _, l := range s.leaves {
 		for _, c := range l.columns {
-			if len(all) <= most && !l.domain && !isSortKey(c) && !slices.Contains(all, c.Name) {
+			if len(all) <= most && !l.domain && !isSortKey(c) && c.Name != ast.ElementPosition && !slices.Contains(all, c.Name) {
 				all = append(all, c.Name)
 			}
 		}

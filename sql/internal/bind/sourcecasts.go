@@ -10,8 +10,8 @@ import (
 )
 
 // PostgreSQL's dialect allows a cast to an enum or to citext, as in 'paid'::status. These are source types (sourcetypes.go), which only the
-// attached database defines. The binder learns them from the columns that a query reads, so it accepts such a cast only if one of those
-// columns has the type.
+// attached database defines. The binder learns them from the columns that a query reads, so it accepts a cast to an enum only if one of
+// those columns has the type.
 
 // sourceCastTo returns the type of a cast such as 'paid'::status, or "". The parser makes it a cast to text with a second argument.
 func sourceCastTo(n ast.Node) string {
@@ -40,20 +40,44 @@ func (c *typeCheck) named(name string) (found *contract.SourceType) {
 	return found
 }
 
+// castType is named for the type of a cast. Any query may cast to citext.
+func (c *typeCheck) castType(name string) *contract.SourceType {
+	t := c.named(name)
+	if t == nil && name == unknownCitext.Name {
+		return unknownCitext
+	}
+	return t
+}
+
+// knowsSourceTypes is false if the source is not asked for its types and the statement is no INSERT, as in CREATE VIEW.
+func (p *pass) knowsSourceTypes() bool { return p.Settings.SourceTypes != nil || p.insertNeeds != nil }
+
+// hasCastToCitext reports whether e has such a cast, outside its subqueries.
+func hasCastToCitext(e ast.Expr) (yes bool) {
+	syntax.Walk(e, func(n ast.Node) bool {
+		_, isQuery := n.(*ast.Query)
+		yes = yes || sourceCastTo(n) == unknownCitext.Name
+		return !yes && !isQuery
+	})
+	return yes
+}
+
 // checkSourceCasts refuses the casts in e whose types no column of the query has. It notes in typeCheck.casts that the plan depends on the
-// source types. It checks nothing if the source is not asked for its types and the statement is no INSERT, as in CREATE VIEW. The casts
-// of a view are checked when the view is read.
+// source types. The casts of a view are checked when the view is read.
 func (p *pass) checkSourceCasts(e ast.Expr) (err error) {
-	if !p.dialect.postgres || p.Settings.SourceTypes == nil && p.insertNeeds == nil {
+	if !p.dialect.postgres || !p.knowsSourceTypes() {
 		return nil
 	}
 	syntax.Walk(e, func(n ast.Node) bool {
 		name := sourceCastTo(n)
-		if name != "" && p.typeCheck.named(name) == nil {
-			err = at(n, "the type %s is not supported in PostgreSQL's dialect, unless it is an enum or citext, and the query reads a column "+
-				"of it from a source: remove the cast", name)
+		if name != "" && p.typeCheck.castType(name) == nil {
+			err = at(n, "the type %s is not supported in PostgreSQL's dialect, unless it is an enum, and the query reads a column of it from "+
+				"a source: remove the cast", name)
 		}
-		p.typeCheck.casts = p.typeCheck.casts || name != ""
+		if o, ok := n.(*ast.Operation); ok && (name != "" || o.Name == "OF CITEXT") {
+			p.typeCheck.casts = true
+			p.enableTypeCheck()
+		}
 		_, isQuery := n.(*ast.Query)
 		return !isQuery
 	})

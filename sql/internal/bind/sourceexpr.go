@@ -32,10 +32,13 @@ import (
 //	IN NOTHING  a comparison with an empty array
 //	QUANTIFIED  a comparison with ANY or ALL elements of an array, other than = ANY and <> ALL
 //	SUBSCRIPTS  the rows of generate_subscripts
+//	BUILT IN    an operand of OPERATOR(pg_catalog.…)
+//	OF CITEXT   the argument of a min or max with a schema
 
 // withSourceType checks the expression e, which is bound as b, and gives b the source type of its value.
 func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) (logical.Bound, error) {
 	p.noteTextSearch(e)
+	p.noteUUIDs(e)
 	if err := p.checkSourceCasts(e); err != nil || !p.typeCheck.active {
 		return b, err
 	}
@@ -51,13 +54,20 @@ func (p *pass) withSourceType(b logical.Bound, e ast.Expr, s *scope) (logical.Bo
 	if own.IsText() && !b.Field.Type.IsText() && b.Field.Type.Kind != types.Array {
 		own = nil
 	}
+	// A cast between text and a source type computes nothing, but needs a column of its own, which has the other type.
 	if own == nil && b.Field.Source.Restricts(p.dialect.postgres) && !b.Field.Source.Sorts() {
-		// A cast to text computes nothing, but needs a column without the restrictions.
-		same := func(args []types.Value) (types.Value, error) { return args[0], nil }
-		b = p.ofExpr(expr.NewCall("TEXT", "", []expr.Expr{b.X}, b.X.Type(), true, func(*expr.Env) expr.Scalar { return same }), e, s)
+		b = p.ofExpr(unchanged("TEXT", b.X), e, s)
+	} else if isCitext(own) && own != b.Field.Source && hasCastToCitext(e) {
+		b = p.ofExpr(unchanged("CITEXT", b.X), e, s)
 	}
 	b.Field.Source = own
 	return b, nil
+}
+
+// unchanged returns a call that has the value of x.
+func unchanged(name string, x expr.Expr) expr.Expr {
+	same := func(args []types.Value) (types.Value, error) { return args[0], nil }
+	return expr.NewCall(name, "", []expr.Expr{x}, x.Type(), true, func(*expr.Env) expr.Scalar { return same })
 }
 
 // exprCheck checks the expressions of a scope, in either dialect. It refuses whatever it does not know.
@@ -66,7 +76,7 @@ type exprCheck struct {
 	pass  *pass
 	scope *scope
 	// byKeys has the comparisons whose operands must be replaced by their keys, with the type of those. It also has the casts of an inet
-	// to text.
+	// to text, and the pattern matches of a citext.
 	byKeys map[ast.Expr]*contract.SourceType
 }
 
@@ -104,12 +114,7 @@ func (c exprCheck) typeOf(e ast.Expr) *contract.SourceType {
 		}
 		return c.call(e, e.Name.Last(), operandsOf(e)...)
 	case *ast.Operation:
-		if sourceCastTo(e) != "" {
-			return c.named(sourceCastTo(e))
-		} else if e.Name == "CAST" {
-			return c.cast(e, e.Args[0], e.To)
-		}
-		return c.call(e, e.Name, e.Args...)
+		return c.operation(e)
 	case *ast.Case:
 		args := []ast.Expr{e.Operand}
 		for _, w := range e.Whens {
@@ -118,6 +123,37 @@ func (c exprCheck) typeOf(e ast.Expr) *contract.SourceType {
 		return c.caseOf(e, append(args, e.Else))
 	}
 	return c.call(e, "this expression", operandsOf(e)...)
+}
+
+// operation is typeOf for a node of PostgreSQL's dialect.
+func (c exprCheck) operation(o *ast.Operation) (t *contract.SourceType) {
+	switch {
+	case sourceCastTo(o) != "":
+		c.cast(o, o.Args[0], o.To)
+		if c.pass.knowsSourceTypes() {
+			t = c.castType(sourceCastTo(o))
+		}
+		c.checkLabels(t, o.Args[0])
+	case o.Name == "CAST":
+		t = c.cast(o, o.Args[0], o.To)
+	case o.Name == "OF CITEXT":
+		t = c.ofCitext(o)
+	case o.Name == "BUILT IN":
+		if t = c.typeOf(o.Args[0]); isCitext(t) {
+			return nil
+		}
+	case o.Name == "SLICE":
+		c.call(o, "this bound", o.Args[1:]...)
+		t = c.typeOf(o.Args[0])
+	case isPatternMatch(o):
+		c.match(o)
+	default:
+		t = c.call(o, o.Name, o.Args...)
+	}
+	if t.IsText() && c.pass.forClient && computesUUID(o) {
+		return computedUUID
+	}
+	return t
 }
 
 func operandsOf(e ast.Expr) (operands []ast.Expr) {
@@ -241,9 +277,13 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 	if mixed {
 		result = eitherType(result, nil)
 	}
+	if result == computedUUID && slices.ContainsFunc(args, isNoUUID) {
+		return nil
+	}
 	if result != nil && result.Class == contract.UUIDClass {
 		c.checkConstants(e, name, result, args)
 	}
+	c.checkLabels(result, args...)
 	return result
 }
 
@@ -305,6 +345,7 @@ func (c exprCheck) compare(e ast.Expr, operation string, operands []ast.Expr, or
 	for i, operand := range operands {
 		all[i] = c.typeOf(operand)
 	}
+	c.checkLabels(cmp.Or(all...), operands...)
 	if c.comparesByKeys(e, operands, all, orders) {
 		return c.byKeys[e]
 	}
@@ -325,7 +366,7 @@ func (c exprCheck) checkConstants(e ast.Expr, operation string, t *contract.Sour
 	}
 }
 
-// endsInCast reports whether e is a cast, or takes its value from a first argument that is one.
+// endsInCast reports whether e is a cast to another type than uuid, or takes its value from a first argument that is one.
 func endsInCast(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.Cast:
@@ -333,7 +374,7 @@ func endsInCast(e ast.Expr) bool {
 	case *ast.Call:
 		return len(e.Args) > 0 && endsInCast(e.Args[0])
 	case *ast.Operation:
-		return e.Name == "CAST" || len(e.Args) == 1 && endsInCast(e.Args[0])
+		return e.Name == "CAST" && !computesUUID(e) || e.Name != "CAST" && len(e.Args) == 1 && endsInCast(e.Args[0])
 	}
 	return false
 }

@@ -191,6 +191,10 @@ func (c exprCheck) withKeys(e ast.Expr) ast.Expr {
 		*operand = c.mapped(inetText, *operand)
 		return copied
 	}
+	if isPatternMatch(copied) {
+		c.ignoreCase(copied.(*ast.Operation), c.byKeys[e])
+		return copied
+	}
 	key := keyOf(c.byKeys[e])
 	for _, operand := range operandPlaces(copied) {
 		if _, described := (*operand).(*ast.Parameter); !described { // that has no value yet, and gets its type from the others

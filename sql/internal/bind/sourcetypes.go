@@ -31,6 +31,8 @@ type typeCheck struct {
 	mappings []mapping                         // see sourcekeys.go
 	casts    bool                              // the query has a cast to a type of the source, or an operator of one
 
+	currentEnums []*contract.SourceType // those whose labels have just come from their source
+
 	inserted []*logical.Node // the result of the query of each INSERT
 
 	// determined has grouping.determined of each aggregation. A group has only one text of such a key, whatever its type.
@@ -63,6 +65,9 @@ func (c *typeCheck) require(allowed bool, t *contract.SourceType, where ast.Node
 		t.Name, advice)
 }
 
+// enableTypeCheck starts the check for an expression that has a source type of its own.
+func (p *pass) enableTypeCheck() { p.typeCheck.active, p.typeCheck.dialect = true, &p.dialect }
+
 // noteSourceTypes marks the columns of a table.
 func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field) {
 	if p.Settings.SourceTypes == nil && p.Settings.StoredTypes == nil {
@@ -76,6 +81,7 @@ func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field
 	var known map[string]*contract.SourceType
 	if p.Settings.SourceTypes != nil {
 		known = p.Settings.SourceTypes(table)
+		c.noteLabels(table, known)
 	} else if place < len(p.Settings.StoredTypes) { // see checkStoredTypes
 		known = p.Settings.StoredTypes[place]
 	}
@@ -150,6 +156,8 @@ func eitherType(a, b *contract.SourceType) *contract.SourceType {
 		return cmp.Or(a, b)
 	case a.IsText():
 		return eitherType(b, a)
+	case a == computedUUID && (b == a || b.IsText()):
+		return b
 	case b.IsText(): // the source may compare the result as either
 		return &contract.SourceType{Name: a.Name, Class: a.Class, Declared: a.Declared, Native: a.Native, Locale: a.Locale}
 	}

@@ -2,6 +2,7 @@ package bind
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
@@ -43,10 +44,11 @@ func (p *pass) mayLeaveFlinksPlan() bool {
 }
 
 // forAskedKeys plans a scalar subquery again, for only the values that the rows of r have. sub is its lifted plan, which would fail for
-// several rows of any key. It stays if the query has no general form, or if the outer values cannot be grouped by their text.
-func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) *result {
+// several rows of any key. If the query has no general form, or if the outer values cannot be grouped by their text, that plan only loses
+// the rows that no outer row asks for.
+func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) (*result, error) {
 	if !p.dialect.postgres || len(sub.lifted) == 0 || p.needDomain[q] || !p.mayLeaveFlinksPlan() {
-		return sub
+		return sub, nil
 	}
 	outer, all := *r.scope, p.shadowed[q]
 	p.shadowed[q] = shadowedNames(p.domainOf(q, r), sub.lifted)
@@ -54,11 +56,38 @@ func (p *pass) forAskedKeys(q *ast.Query, r rel, sub *result) *result {
 	if outer.domain != nil && !slices.ContainsFunc(outer.domain.node.Columns, func(f logical.Field) bool { return !f.Source.Groups() }) {
 		if general, err := p.query(q, &outer, orderUnused); err == nil { // otherwise sub is the plan
 			p.needDomain[q] = true
-			return general
+			return general, nil
 		}
 	}
 	p.shadowed[q] = all
-	return sub
+	return p.withoutUnasked(q, r, sub)
+}
+
+// withoutUnasked keeps the rows of the lifted plan sub that meet its conditions with some row of r.
+func (p *pass) withoutUnasked(q *ast.Query, r rel, sub *result) (*result, error) {
+	var on []ast.Expr
+	for _, c := range sub.lifted {
+		on = append(on, syntax.ReplaceRefs(c, onOtherSide))
+	}
+	outer := p.Alias(r.node, logical.WithoutTimeAttributes(r.node.Columns))
+	asked, err := p.joined(rel{p.own(sub), &scope{}}, rel{outer, &scope{}}, logical.Semi, on, q)
+	if err != nil {
+		return nil, err
+	}
+	kept := *sub
+	kept.node = asked.node
+	kept.node = p.own(&kept)
+	return &kept, nil
+}
+
+// onOtherSide returns the name that a column has by its place in a join, after the sides of the join are swapped.
+func onOtherSide(ref *ast.Ref) ast.Expr {
+	side, column, sided := strings.Cut(ref.Name.Parts[0], ".")
+	if !sided || !isNumbered(ref) {
+		return ref
+	}
+	other := map[string]string{"\x000": "\x001", "\x001": "\x000"}[side]
+	return withRest(&ast.Ref{At: ref.At, Name: ast.Name{At: ref.Name.At, Parts: []string{other + "." + column}}}, ref.Name.Parts[1:])
 }
 
 // inSubquery returns x IN ((SELECT …)) as IN with a subquery, where Flink's dialect sees a list of one value. It returns any other e

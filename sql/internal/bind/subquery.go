@@ -233,14 +233,21 @@ func (p *pass) scalar(r rel, q *ast.Subquery) (rel, error) {
 		return r, at(q, "a scalar subquery must have one column, and this has %d", sub.fields)
 	}
 	if !sub.oneRow && !logical.UniqueBy(sub.node, p.liftedColumns(sub)) {
-		sub = p.forAskedKeys(q.Query, r, sub)
+		if sub, err = p.forAskedKeys(q.Query, r, sub); err != nil {
+			return r, err
+		}
 	}
 	n := sub.node
 	key := p.liftedColumns(sub)
 	spec := &logical.SingleOp{}
-	spec.Types, spec.Key, spec.Updating, spec.Batch = n.Types(), key, n.Updating, p.Settings.Batch
 	collated := sub.oneRow && slices.ContainsFunc(key, func(k int) bool { return p.isKeyed(n.Columns[k], false) }) // see groupByKeys
 	if !logical.UniqueBy(n, key) && !collated {
+		for i, k := range key {
+			if p.isKeyed(n.Columns[k], false) { // the join finds the rows of all spellings
+				n, key[i] = p.groupingColumn(n, k)
+			}
+		}
+		spec.Types, spec.Key, spec.Updating, spec.Batch = n.Types(), key, n.Updating, p.Settings.Batch
 		n = p.one(n, spec)
 	}
 	single := n

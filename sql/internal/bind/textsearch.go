@@ -17,7 +17,7 @@ func (p *pass) noteTextSearch(e ast.Expr) {
 	}
 	syntax.Walk(e, func(n ast.Node) bool {
 		if o, ok := n.(*ast.Operation); ok && o.Name == "to_tsvector" {
-			p.typeCheck.active, p.typeCheck.dialect = true, &p.dialect
+			p.enableTypeCheck()
 		}
 		return !p.typeCheck.active
 	})

@@ -41,6 +41,8 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 			}
 			return nil, nil
 		}, args[0].x, b.convert(args[1], types.Int).x)), true
+	case name == "SLICE":
+		return b.slice(args[0], args[1], args[2]), true
 	case (name == "&&" || name == "@>" || name == "<@") && takes(types.Array, types.Array):
 		return b.overlap(name, b.convert(args[0], types.Array), b.convert(args[1], types.Array)), true
 	case name == "width_bucket" && len(args) == 2:
@@ -64,6 +66,25 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 		return b.of(b.lenient(name, arrayOf(text), split, b.known(args[0]).x, b.known(args[1]).x)), true
 	}
 	return value{}, false
+}
+
+// slice is array[first:last]. Bounds outside the array are moved to its ends.
+func (b *binder) slice(array, first, last value) value {
+	t := arrayOf(b.elementType(array))
+	bound := func(v value) expr.Expr {
+		if !isNumber(v.kind) && v.kind != unknownKind {
+			b.fail("the bound of a slice must be an integer, not %s", nameOf(v.kind))
+		}
+		return b.convert(v, types.Int).x
+	}
+	return b.of(b.call("slice", t, func(a []types.Value) (types.Value, error) {
+		list := a[0].([]types.Value)
+		from, to := max(a[1].(int64), 1)-1, min(a[2].(int64), int64(len(list)))
+		if from >= to {
+			return []types.Value{}, nil
+		}
+		return slices.Clone(list[from:to]), nil
+	}, array.x, bound(first), bound(last)))
 }
 
 // element checks that arrays may hold a value.

@@ -331,6 +331,8 @@ func (b *binder) operation(o *ast.Operation) value {
 		return b.argument(must(expr.Bind(o.Args[0], &expr.Scope{Env: b.Scope.Env})))
 	case "CAST":
 		return b.cast(b.bind(o.Args[0]), o.To)
+	case "BUILT IN", "OF CITEXT": // they matter only to the check of source types
+		return b.bind(o.Args[0])
 	case "PASSED":
 		v, to := b.bind(o.Args[0]), kindOf(o.To)
 		if !v.mayBe(to) && (v.kind != charKind || to != types.Varchar) {

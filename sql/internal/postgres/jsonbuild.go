@@ -15,7 +15,7 @@ import (
 // The names in upper case are operations that the parser generates. It rewrites the aggregates to ARRAY_AGG:
 //
 //	json_agg(x)            JSON ARRAY(ARRAY_AGG(JSON ENTRY(x)))
-//	json_agg(DISTINCT x)   JSON SET(ARRAY_AGG(JSON ENTRY(x)))
+//	json_agg(DISTINCT x)   JSON SET(ARRAY_AGG(JSON SET ENTRY(x)))
 //	json_object_agg(k, v)  JSON OBJECT(ARRAY_AGG(JSON ENTRY(k, v)))
 //
 // JSON ROW builds an object from a whole row, and JSON ROW ENTRY is the entry of such an object.
@@ -155,6 +155,13 @@ func (b *binder) buildJSON(name string, args []value) (_ value, ok bool) {
 	case name == "JSON ROW ENTRY", name == "JSON ENTRY" && args[0].kind == types.Array:
 		broken := func(a []types.Value) (types.Value, error) { return lineBreak + entrySeparator + a[0].(string), nil }
 		return b.of(b.call("JSON ROW ENTRY", text, broken, b.toJSON(args[0]).x)), true
+	case name == "JSON SET ENTRY" && (args[0].kind == intervalKind || args[0].kind == charKind):
+		keyed := func(a []types.Value) (types.Value, error) {
+			return keyMark + a[0].(string) + entrySeparator + a[1].(string), nil
+		}
+		return b.of(b.call(name, text, keyed, must(SortKey(b.settle(args[0]))), b.toJSON(args[0]).x)), true
+	case name == "JSON SET ENTRY":
+		return b.buildJSON("JSON ENTRY", args)
 	case name == "JSON ENTRY":
 		return b.retyped(b.toJSON(args[0]), text), true
 	case name == "JSON OBJECT":
@@ -169,6 +176,10 @@ func (b *binder) buildJSON(name string, args []value) (_ value, ok bool) {
 
 // entrySeparator occurs in no JSON text. An entry of an array has no key, or lineBreak in its place.
 const entrySeparator = "\x01"
+
+// keyMark begins an entry of a set whose equal values may have different JSON, such as the intervals 1 day and 24:00:00. The value's
+// SortKey follows, then entrySeparator and the JSON text.
+const keyMark = "="
 
 // objectOfEntries joins the entries that ARRAY_AGG has collected in a[0] into a JSON object.
 func objectOfEntries(a []types.Value) (types.Value, error) {
@@ -185,7 +196,8 @@ func objectOfEntries(a []types.Value) (types.Value, error) {
 	return aggregatedObject.join(items)
 }
 
-// arrayOfEntries joins entries into a JSON array. With distinct, it keeps only the first of the entries that are equal as jsonb.
+// arrayOfEntries joins entries into a JSON array. With distinct, it keeps only the first of the entries that are equal by their
+// keys, or else as jsonb.
 func arrayOfEntries(entries []types.Value, distinct bool) (types.Value, error) {
 	items, seen := make([]types.Value, 0, len(entries)), map[types.Value]bool{}
 	for _, item := range entries {
@@ -197,7 +209,10 @@ func arrayOfEntries(entries []types.Value, distinct bool) (types.Value, error) {
 			}
 		}
 		var key types.Value
-		if distinct && item != nil {
+		if strings.HasPrefix(s, keyMark) {
+			end := strings.LastIndex(s, entrySeparator)
+			key, item = s[:end], s[end+len(entrySeparator):]
+		} else if distinct && item != nil {
 			d, err := readDocument(item.(string), jsonbKind)
 			if err != nil {
 				return nil, err

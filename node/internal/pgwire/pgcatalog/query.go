@@ -58,6 +58,8 @@ func Owns(tokens []Token) bool {
 	for i, t := range tokens {
 		switch next := p.ahead(i + 1); {
 		case t.Kind != Word && t.Kind != Quoted:
+		case t.Text == "pg_catalog" && tokens[max(i-2, 0)].Is("operator"): // a query of a user's tables may name an operator so
+			asksSession = true
 		case (t.Text == "pg_catalog" || t.Text == "information_schema") && next.Is("."):
 			return true
 		case t.Is("from") || t.Is("join"):
