@@ -48,3 +48,27 @@ func testAJoinWithTheClock(t *testing.T) {
 	addInput(t, dir, "3", "a,2\n")
 	s.await(all, "b 00|1 01|1 02|1")
 }
+
+// Rows gain and lose their partners when the minute changes.
+func TestAnOuterJoinOnTheClock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs for minutes of virtual time")
+	}
+	bubble.Test(t, func(t *testing.T) {
+		start := time.Now().UTC().Truncate(time.Hour).Add(time.Hour)
+		wait.Elapse(time.Until(start.Add(40 * time.Second))) // the test begins shortly before a known minute
+		s := pgConnect(t, startPostgresNode(t, 4), "dbname=postgres")
+		dir := createFeed(s)
+		addInput(t, dir, "1", "a,0\nb,1\n")
+		s.expect(`CREATE MATERIALIZED VIEW turns AS SELECT g, sum(n) AS n FROM feed GROUP BY g;
+			CREATE MATERIALIZED VIEW later AS SELECT k, count(g) AS n
+			FROM turns RIGHT JOIN (VALUES (0), (1)) v (k) ON n + k > extract(minute FROM now()) GROUP BY k;
+			CREATE MATERIALIZED VIEW pairs AS SELECT concat(t.g, '-', u.g) AS p
+			FROM turns t FULL JOIN turns u ON t.g = u.g AND (t.n + u.n) / 2 = extract(minute FROM now())`, "")
+		const all = "SELECT * FROM later ORDER BY k; SELECT p FROM pairs ORDER BY p"
+		s.await(all, "0|1 1|2 -b a-a b-")
+		s.await(all, "0|0 1|1 -a a- b-b")
+		addInput(t, dir, "2", "a,1\nb,1\n")
+		s.await(all, "0|1 1|2 -b a-a b-")
+	})
+}

@@ -235,7 +235,7 @@ func (p *pass) joined(l, r rel, kind logical.JoinKind, on []ast.Expr, t ast.Node
 		op.Keys[0], op.Keys[1], op.NullSafe = append(op.Keys[0], i), append(op.Keys[1], k), append(op.NullSafe, e.nullSafe)
 	}
 	if kind != logical.Inner {
-		rest = p.beforeJoin(&l, &r, rest, logical.LeftSide, logical.RightSide)
+		rest = p.beforeJoin(&l, &r, p.clockAsColumns(&l, &r, kind, rest), logical.LeftSide, logical.RightSide)
 	}
 	n := len(l.node.Columns)
 	right := r.scope.moved(n)
