@@ -21,6 +21,8 @@ const (
 	feedKeys = 20
 	// liveTables is how many tables the statements work on at a time.
 	liveTables = 4
+	// steadyTables are never changed. With them, the job is large enough to queue the last of the live tables, and no other.
+	steadyTables = 12
 	// maxIndexes of one table are well below the product's limit.
 	maxIndexes = 3
 	// tablePause is the time between two files, two statements or two queries.
@@ -44,7 +46,7 @@ type tableModel struct {
 type tableLoad struct {
 	*Run
 	files  atomic.Int64  // counts a file before it appears
-	tables []*tableModel // all that there have been; only changer and the checks after it use them
+	tables []*tableModel // all that there have been; only prepare, changer and the checks after it use them
 }
 
 func (l *tableLoad) feedDir() string { return filepath.Join(l.options.Dir, "feed") }
@@ -63,7 +65,16 @@ func (l *tableLoad) prepare(ctx context.Context) error {
 		SET 'parallelism.default' = '%d';
 		CREATE MATERIALIZED TABLE base FRESHNESS = INTERVAL '1' SECOND AS SELECT k, COUNT(*) AS n FROM feed GROUP BY k`,
 		strings.ReplaceAll(l.feedDir(), "'", "''"), slowRows, l.options.tableSlots()))
+	for i := 0; i < steadyTables && err == nil; i++ {
+		t := &tableModel{name: fmt.Sprint("t", i), modulus: 2 + i, state: running}
+		l.tables = append(l.tables, t)
+		_, err = l.cluster.sql(ctx, t.create())
+	}
 	return err
+}
+
+func (t *tableModel) create() string {
+	return fmt.Sprintf("CREATE MATERIALIZED TABLE %s AS SELECT k %% %d AS g, SUM(k * n) AS total FROM base GROUP BY k %% %[2]d", t.name, t.modulus)
 }
 
 func (l *tableLoad) addFile() error {
@@ -142,9 +153,7 @@ func (l *tableLoad) change(ctx context.Context, t *tableModel, state string, cho
 	kind, statement, next := "DROP", "DROP MATERIALIZED TABLE "+t.name, absent
 	switch {
 	case state == absent:
-		kind, next = "CREATE", running
-		statement = fmt.Sprintf("CREATE MATERIALIZED TABLE %s AS SELECT k %% %d AS g, SUM(k * n) AS total FROM base GROUP BY k %% %[2]d",
-			t.name, t.modulus)
+		kind, statement, next = "CREATE", t.create(), running
 	case choice == 0:
 	case state == suspended:
 		kind, statement, next = "RESUME", "ALTER MATERIALIZED TABLE "+t.name+" RESUME", running

@@ -223,15 +223,33 @@ func TestQueuedTablesFailAlone(t *testing.T) {
 		s.expect("DROP MATERIALIZED TABLE dropped; SHOW MATERIALIZED TABLES LIKE 'dropped'", "")
 		s.expect(declare+"; ALTER MATERIALIZED TABLE bad RESUME; ALTER MATERIALIZED TABLE above RESUME", "")
 		s.await("TABLE above", "14")
+	})
+}
 
+func TestQueueOutlastsRollbacks(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		s := r.createLargeJob()
 		r.at(2, func(func() (any, error)) (any, error) { return metadata.ErrExists, nil })
+		queue(s, "retried", "TABLE m1")
+		r.advances("TABLE retried")
+
+		r.mu.Lock()
+		r.hook = func(c *metadata.PutChange, propose func() (any, error)) (any, error) {
+			if c.Change.Step == 2 && c.Add != nil {
+				return metadata.ErrExists, nil
+			}
+			return propose()
+		}
+		r.mu.Unlock()
 		before := r.changes()
 		queue(s, "undone", "TABLE m1")
 		s.expect("TABLE undone", "!rolled back")
-		r.advances("TABLE good")
-		if r.changes() != before+1 {
-			t.Errorf("a change that was rolled back was tried %d times", r.changes()-before)
+		r.advances("TABLE retried")
+		if r.changes() != before+5 {
+			t.Errorf("a change that is always rolled back was tried %d times", r.changes()-before)
 		}
+		r.at(0, nil)
 		s.expect("ALTER MATERIALIZED TABLE undone RESUME", "")
 		r.advances("TABLE undone")
 	})

@@ -24,8 +24,8 @@ const (
 	queueService = "table-queue"
 	// A batch starts when it has not grown for queueQuiet, when it is maxQueueAge old, or when somebody waits for it.
 	queueQuiet, maxQueueAge = 500 * time.Millisecond, 15 * time.Second
-	// queuePatience is for how long a batch is tried again after an error that may pass.
-	queuePatience = 10 * time.Second
+	// A batch fails after queueAttempts. The pause between two doubles, so the last one comes after 15 s, while its readers still wait.
+	queueAttempts, firstQueuePause = 5, time.Second
 )
 
 // tableQueue is the state of that work.
@@ -34,7 +34,13 @@ type tableQueue struct {
 
 	wanted  sync.Map // the IDs of the dataflows whose queued tables were asked for since the last step
 	busy    sync.Map // the IDs of the dataflows that get a batch now
-	failing sync.Map // by batchID, since when its attempts have failed
+	failing sync.Map // by batchID, its failures
+}
+
+// failures counts the attempts of a batch that have failed, and has the time of the next one.
+type failures struct {
+	count int
+	retry time.Time
 }
 
 // seenEntry is an object of the catalog, and when a step has first found its text. Its table is nil unless it is queued.
@@ -76,7 +82,7 @@ func (a *Cluster) startBatches(spawn func(func())) {
 	q, now := &a.queue, time.Now()
 	batches := q.batches(objects, now)
 	for id, b := range batches {
-		if _, wanted := q.wanted.Load(id.dataflow); !wanted && !b.isDue(now) {
+		if _, wanted := q.wanted.Load(id.dataflow); !wanted && !b.isDue(now) || now.Before(q.failuresOf(id).retry) {
 			continue
 		}
 		if _, busy := q.busy.LoadOrStore(id.dataflow, true); busy {
@@ -124,6 +130,8 @@ func (a *Cluster) startBatch(id batchID, b batch) {
 	defer func() {
 		if !a.queue.givesUp(id, err) || a.Ctx.Err() != nil {
 			err = nil
+		} else {
+			a.queue.failing.Delete(id) // a table that is queued next has all attempts
 		}
 		for _, e := range b {
 			if cause := cmp.Or(failed[e.table.Name()], err); cause != nil {
@@ -135,16 +143,24 @@ func (a *Cluster) startBatch(id batchID, b batch) {
 	failed, err = a.startAsAuthor(b)
 }
 
-// givesUp notes the outcome of an attempt, and reports whether it is a final failure.
+// givesUp notes the outcome of an attempt, and reports whether it is a final failure. No client is there to repeat a statement, so even a
+// change that was rolled back is tried again.
 func (q *tableQueue) givesUp(id batchID, err error) bool {
-	if err == nil || errors.Is(err, session.ErrOutdated) || errors.Is(err, session.ErrPending) {
+	if err == nil {
 		q.failing.Delete(id)
+	}
+	if err == nil || errors.Is(err, session.ErrOutdated) || errors.Is(err, session.ErrPending) {
 		return false
 	}
-	since, _ := q.failing.LoadOrStore(id, time.Now())
-	// A change that has stopped the job in vain is not repeated.
-	return errors.Is(err, session.ErrRolledBack) || errors.Is(err, session.ErrSuspended) || errors.Is(err, session.ErrNotPermitted) ||
-		time.Since(since.(time.Time)) >= queuePatience
+	f := q.failuresOf(id)
+	q.failing.Store(id, failures{f.count + 1, time.Now().Add(firstQueuePause << f.count)})
+	return f.count+1 >= queueAttempts || errors.Is(err, session.ErrNotPermitted)
+}
+
+func (q *tableQueue) failuresOf(id batchID) failures {
+	stored, _ := q.failing.Load(id)
+	f, _ := stored.(failures)
+	return f
 }
 
 func (a *Cluster) startAsAuthor(queued batch) (failed map[string]error, _ error) {
