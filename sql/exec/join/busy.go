@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
@@ -160,21 +159,9 @@ func (p pagedSide) moveToBag() {
 		p.layout.AddAll(&all, &in.sides[p.s].List)
 	}
 	p.layout.AddAll(&all, p.layout.LiveRows(&p.v.sides[p.s]))
-	p.j.clearTree(p.log())
+	p.log().Drop()
 	for i := range p.indexes {
-		p.j.clearTree(p.index(i))
+		p.index(i).Drop()
 	}
 	p.v.sides[p.s], *p.largeSide = rowstore.Bag{List: all}, largeSide{}
-}
-
-func (j *symmetricJoin) clearTree(t overflow.Tree) {
-	var removals []overflow.Entry
-	for e := range t.From("") {
-		removals = append(removals, overflow.Entry{Key: e.Key})
-		if len(removals) == partRows {
-			t.SetAll(removals)
-			removals = removals[:0]
-		}
-	}
-	t.SetAll(removals)
 }

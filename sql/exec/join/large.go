@@ -94,7 +94,7 @@ func (j *symmetricJoin) pagedSide(key string, v *joinState, s int) pagedSide {
 
 func (p pagedSide) log() overflow.Tree { return p.j.trees.Tree(p.owner, p.s*treesPerSide) }
 
-func (p pagedSide) index(i int) overflow.Tree { return p.j.trees.Tree(p.owner, p.s*treesPerSide+1+i) }
+func (p pagedSide) index(i int) overflow.Index { return p.j.trees.Index(p.owner, p.s*treesPerSide+1+i) }
 
 // flush moves the rows of the bag to the trees.
 func (p pagedSide) flush() {

@@ -124,7 +124,7 @@ func (p pagedSide) rebuildIndexes(delayed bool) {
 		return
 	}
 	for i := range treesPerSide - 1 {
-		p.j.clearTree(p.index(i))
+		p.index(i).Drop()
 	}
 	for in, positions := range p.inParts(p.log().From("")) {
 		rows := p.rowsOf(in, positions)
@@ -146,7 +146,7 @@ func (p pagedSide) setInIndexes(rows []storedRow, present bool) {
 		if index.kind == byOperand {
 			all = p.j.evaluator(p.s).evaluate(rows)
 		}
-		tree, changes, buf := p.index(i), p.j.changes[:0], p.j.indexBuf[:0]
+		keys, changes, buf := p.index(i), p.j.changes[:0], p.j.indexBuf[:0]
 		for k, r := range rows {
 			var values operands
 			if all != nil {
@@ -156,15 +156,16 @@ func (p pagedSide) setInIndexes(rows []storedRow, present bool) {
 			start := len(buf)
 			buf = appendSerial(p.appendIdentity(append(buf, p.classOf(r.Row)...), i, r.Row, values), ^serialOf(r.key))
 			if present {
-				tree.Add(rowdata.View(buf[start:]))
+				keys.Add(rowdata.View(buf[start:]))
 				buf = buf[:start]
 			} else {
 				changes = append(changes, overflow.Entry{Key: rowdata.View(buf[start:])})
 			}
 		}
 		slices.SortFunc(changes, func(a, b overflow.Entry) int { return strings.Compare(a.Key, b.Key) })
-		p.j.apply(tree, changes)
-		p.j.indexBuf = reusable(buf)
+		keys.RemoveAll(changes)
+		clear(changes)
+		p.j.changes, p.j.indexBuf = reusable(changes), reusable(buf)
 	}
 }
 

@@ -15,8 +15,8 @@ const (
 	rootPage = 0
 )
 
-// TreeNumber returns the number of the tree to which the suffix of a page's key belongs.
-func TreeNumber(suffix uint64) int { return int(suffix >> pageBits) }
+// TreeNumber returns the number of the tree to which the suffix of a page's key belongs. For a run, it is that of its Index.
+func TreeNumber(suffix uint64) int { return int(suffix>>pageBits) % (1 << slotShift) }
 
 // PageBytes is the size above which a page is split. Each change copies its page, and the next checkpoint writes it. Tests lower it.
 var PageBytes = 1 << 10

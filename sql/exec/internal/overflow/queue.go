@@ -3,14 +3,15 @@ package overflow
 import (
 	"cmp"
 	"encoding/binary"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// Keys that arrive in random order each change another page. A queue collects them until their tree is next used, and then adds them in
-// order, so that a tree that only grows has each page rewritten once for many keys.
+// Keys that arrive in random order each change another page. A queue collects them until their index is next used, and then adds them in
+// order, so that a page is written once for many keys.
 
 // MaxQueuedBytes bounds all queues of a Store, which are outside the memory budget of state. Tests lower it.
 var MaxQueuedBytes = 16 << 20
@@ -24,21 +25,21 @@ const (
 	orderedKeys = mergedKeys
 )
 
-// queue has the keys that are yet to be added to a tree.
+// queue has the keys that are yet to be added to an index.
 type queue struct {
-	tree Tree
-	keys []byte
-	ends []uint32 // of each key in keys
+	index Index
+	keys  []byte
+	ends  []uint32 // of each key in keys
 	// unordered says that some key is below its predecessor.
 	unordered bool
 }
 
-// Add gives a key the number 1. The tree must not have that key. Its owner must call Store.Flush before each snapshot.
-func (t Tree) Add(key string) {
-	s := t.store
+// Add adds a key that the index does not have, with the number 1.
+func (x Index) Add(key string) {
+	s := x.main.store
 	q := s.lastQueue
-	if q == nil || q.tree != t {
-		q = s.queueOf(t)
+	if q == nil || q.index != x {
+		q = s.queueOf(x)
 	}
 	n := uint32(len(q.ends))
 	q.unordered = q.unordered || n > 0 && key < q.key(n-1)
@@ -48,7 +49,7 @@ func (t Tree) Add(key string) {
 	if s.queued >= MaxQueuedBytes {
 		s.Flush()
 	} else if !q.unordered && len(q.ends) >= orderedKeys {
-		t.settle()
+		x.settle()
 	}
 }
 
@@ -60,53 +61,90 @@ func doubled[T any](s []T, n int) []T {
 	return slices.Grow(s, len(s)+n)
 }
 
-func (s *Store) queueOf(t Tree) *queue {
-	q := s.queues[t]
+func (s *Store) queueOf(x Index) *queue {
+	q := s.queues[x]
 	if q == nil {
 		if s.queues == nil {
-			s.queues = map[Tree]*queue{}
+			s.queues = map[Index]*queue{}
 		}
-		t.Owner = strings.Clone(t.Owner)
-		q = &queue{tree: t}
-		s.queues[t] = q
-		s.queued += len(t.Owner) + queueBytes
+		x.main.Owner = strings.Clone(x.main.Owner)
+		q = &queue{index: x}
+		s.queues[x] = q
+		s.queued += len(x.main.Owner) + queueBytes
 	}
 	s.lastQueue = q
 	return q
 }
 
-// Flush stores the keys of all calls of Add. It may trim the table of pages.
+// Flush stores the keys of all calls of Index.Add. It may trim the table of pages.
 func (s *Store) Flush() {
-	trees := make([]Tree, 0, len(s.queues))
-	for t := range s.queues {
-		trees = append(trees, t)
-	}
 	// The order of changes decides that of a snapshot's rows, which must not be random.
-	slices.SortFunc(trees, func(a, b Tree) int { return cmp.Or(strings.Compare(a.Owner, b.Owner), a.Number-b.Number) })
-	for _, t := range trees {
-		t.settle()
+	for _, x := range slices.SortedFunc(maps.Keys(s.queues), func(a, b Index) int {
+		return cmp.Or(strings.Compare(a.main.Owner, b.main.Owner), a.main.Number-b.main.Number)
+	}) {
+		x.settle()
 	}
 	s.queues = nil
 }
 
-// settle stores the tree's queue, if it has one.
-func (t Tree) settle() {
-	s := t.store
-	q := s.queues[t]
+// takeQueue removes the index's queue from the store. It returns nil if there is none.
+func (x Index) takeQueue() *queue {
+	s := x.main.store
+	q := s.queues[x]
+	if q != nil {
+		delete(s.queues, x)
+		s.lastQueue = nil
+		s.queued -= len(q.keys) + len(q.ends)*queuedKeyBytes + len(x.main.Owner) + queueBytes
+	}
+	return q
+}
+
+// settle stores the index's queue, if it has one: in the main tree if that changes few pages, and else as a run.
+func (x Index) settle() {
+	q := x.takeQueue()
 	if q == nil {
 		return
 	}
-	delete(s.queues, t)
-	s.lastQueue = nil
-	s.queued -= len(q.keys) + len(q.ends)*queuedKeyBytes + len(t.Owner) + queueBytes
-	entries := make([]Entry, 0, min(len(q.ends), mergedKeys))
-	for some := range slices.Chunk(q.sorted(), mergedKeys) {
+	keys := q.sorted()
+	if len(keys) < MinRunKeys || q.sharesPages(keys) || len(x.runs()) >= maxRuns {
+		q.store(keys, x.main)
+	} else {
+		q.store(keys, x.newRun())
+	}
+	if len(keys) >= MinRunKeys {
+		x.mergeRuns(len(keys))
+	}
+}
+
+func (q *queue) store(keys []sortedKey, t Tree) {
+	entries := make([]Entry, 0, min(len(keys), mergedKeys))
+	for some := range slices.Chunk(keys, mergedKeys) {
 		entries = entries[:0]
 		for _, k := range some {
 			entries = append(entries, Entry{q.key(k.place), 1})
 		}
 		t.SetAll(entries)
 	}
+}
+
+// sharesPages estimates from a sample whether nearly all sorted keys have few keys of the main tree between them and their successors.
+// That holds while the tree is small, and for keys that arrive roughly in order.
+func (q *queue) sharesPages(keys []sortedKey) bool {
+	const samples, sampledKeys, maxBetween, maxScattered = 16, 16, 2, 1
+	n, scattered := min(sampledKeys, len(keys)-1), 0
+	for i := 0; i < samples && scattered <= maxScattered; i++ {
+		from, between := (len(keys)-n)*i/samples, 0
+		for e := range q.index.main.From(q.key(keys[from].place)) {
+			if e.Key > q.key(keys[from+n].place) {
+				break
+			}
+			if between++; between > maxBetween*n {
+				scattered++
+				break
+			}
+		}
+	}
+	return scattered <= maxScattered
 }
 
 func (q *queue) key(place uint32) string {

@@ -49,9 +49,12 @@ type Store struct {
 	leafBuf  []byte
 	trimmed  int // Visits at the last trim
 
-	queues    map[Tree]*queue
+	queues    map[Index]*queue
 	lastQueue *queue // saves a look-up in queues
 	queued    int    // bytes
+
+	runs    map[Index][]run // caches the lists of runs, also empty ones
+	movable int             // the keys of runs for whose move searches have paid
 }
 
 // Open opens the table of pages. Any backend needs it, since it may restore the pages of another.
@@ -85,7 +88,7 @@ func (s *Store) Trees() (all []Tree) {
 	s.Flush()
 	(&opstate.Table[page]{Table: s.pages}).ForEach(func(k string, _ *page) {
 		if key, suffix := opstate.SplitPageKey(k); suffix&pageMask == rootPage {
-			all = append(all, s.Tree(strings.Clone(key), TreeNumber(suffix)))
+			all = append(all, s.Tree(strings.Clone(key), int(suffix>>pageBits)))
 		}
 	})
 	return all

@@ -26,11 +26,7 @@ func (t Tree) keyOf(id int64) (uint64, *string) {
 	return opstate.PageHash(&s.key), &s.key
 }
 
-// read returns a page. Each operation on a tree begins at its root, and so finds the keys that Add has queued.
 func (t Tree) read(id int64) page {
-	if id == rootPage && t.store.queued > 0 {
-		t.settle()
-	}
 	t.store.Visits++
 	if p := t.store.pages.Get(t.keyOf(id)); p != nil {
 		return *p
