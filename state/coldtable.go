@@ -28,6 +28,7 @@ type coldRows struct {
 	hand        int                      // the shard to be evicted next
 	cursor      uint32                   // the row of it to be written next
 	rowsSeen    int                      // in memory at the last evictAhead; math.MaxInt if they were not counted
+	largeRows   int                      // in memory when a checkpoint last measured the table, or 0 if that found it small
 	news        int                      // rows that came since the budget was told
 	every       int                      // so many may come before it is told again
 	measured    int64                    // how many look-ups there had been then

@@ -136,7 +136,7 @@ func (c *coldRows) shares(snap *Snapshot) bool {
 	}
 	// The limits differ, so that a table near one of them does not go back and forth. The first checkpoint cannot know how much changes.
 	calm := changed <= rows/8 || c.mirrored && changed <= rows/3 || c.shared == 1
-	large := c.spilled || rows > 0 && c.rows.memory() >= leastShared*c.FileCost
+	large := c.spilled || calm && c.staysLarge(rows) || c.measureLarge(rows)
 	if c.spilled || calm && large {
 		c.saving = &savingRows{deleted: map[int][][]byte{}}
 		return true
@@ -149,6 +149,21 @@ func (c *coldRows) shares(snap *Snapshot) bool {
 		}
 	}
 	return false
+}
+
+// staysLarge reports whether a table that checkpoints keep as runs still has most of the rows with which it was found large. It is then
+// not measured again, because that encodes some of its values, which may be huge and unchanged.
+func (c *coldRows) staysLarge(rows int) bool {
+	return c.mirrored && c.largeRows > 0 && rows > c.largeRows/2
+}
+
+// measureLarge reports whether a table in memory is worth runs.
+func (c *coldRows) measureLarge(rows int) bool {
+	c.largeRows = 0
+	if rows > 0 && c.rows.memory() >= leastShared*c.FileCost {
+		c.largeRows = rows
+	}
+	return c.largeRows > 0
 }
 
 // rowEncoder appends the value that the disk has for a row. ok is false if the row has nothing.
