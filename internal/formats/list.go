@@ -187,6 +187,10 @@ var sqlStates = []Format{
 		Fixture: Fixture{"sql/exec/join", "overflow1.snapshot", "TestJoinRestoresStoredPages"},
 	},
 	{
+		What: "the sorted runs of such a key's index", Version: "`overflow1:join2` with runs", Since: "0.6", Marker: "overflow1:join2",
+		Fixture: Fixture{"sql/exec/join", "runs.snapshot", "TestStoredRunsAreRestored"},
+	},
+	{
 		What: "the state and the waiting rows of a function in Python or Java", Names: "worker1 queue1 time1", Since: "0.3",
 		Fixture: Fixture{"sql/exec/remote", "queue.state", "TestQueueFixture"},
 	},
@@ -231,6 +235,10 @@ var sqlStates = []Format{
 	{
 		What: "the distinct values of a large group of append-only input", Version: "`group2` with pages", Since: "0.6",
 		Fixture: Fixture{"sql/exec/aggregation", "pagedsets.snapshot", "TestStoredPagesAreRestored"}, Marker: "groups.pages",
+	},
+	{
+		What: "such values with a time to live", Version: "`group2` with stamped pages", Since: "0.6",
+		Fixture: Fixture{"sql/exec/aggregation", "stampedsets.snapshot", "TestStoredStampsAreRestored"}, Marker: "groups.stamped",
 	},
 	{
 		What: "a large key of a Top-N with a time to live", Version: "`rank2` with pages", Since: "0.6",

@@ -302,6 +302,9 @@ func Bind(c Call) (*Function, error) {
 	if f.Scan != nil {
 		d.Scan = d.scan
 	}
+	if inner := d.Type.Field(1).Offset; f.Pageable != nil {
+		d.Pageable = func(acc unsafe.Pointer) Pageable { return f.Pageable(unsafe.Add(acc, inner)) }
+	}
 	switch {
 	case c.Retract:
 		d.NewCounts = func() Counts { return &distinctCounts{keys: newArgumentKeys(c.Args, nil)} }

@@ -5,7 +5,7 @@
 //
 // Reading order: aggregate.go, then numbers.go, extreme.go, lists.go, spread.go and distinct.go for the functions.
 // ordered.go adds ORDER BY to them. expiry.go applies a time to live to the values in an accumulator.
-// counts.go lets an operator store most of those values elsewhere, and paging.go all values of percentile.go and pagedends.go.
+// counts.go and sets.go let an operator store most of those values elsewhere, and paging.go all values of percentile.go and pagedends.go.
 // orderedend.go has ordered FIRST_VALUE and LAST_VALUE under retraction. merger.go merges many accumulators at once.
 // scan.go computes the result after each row of a batch. exactsum.go has the sums of floats that can be retracted.
 //

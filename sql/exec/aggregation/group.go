@@ -140,10 +140,10 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 	}
 	g.table.Prefetch = func(v *groupState) { g.aggs.PrefetchGroup(v.accs) }
 	g.table.PrefetchMore = func(v *groupState) { g.aggs.PrefetchValues(v.accs) }
+	g.ttl.Open(ctx, g.spec.TTL)
 	if err := g.openOverflow(); err != nil {
 		return err
 	}
-	g.ttl.Open(ctx, g.spec.TTL)
 	// Stored timers are used only if they have the same shift, which is a timer's offset from its window end. Otherwise
 	// RestoreTimers calls the function for each group, to register its timers again.
 	var shift flow.Time
@@ -411,6 +411,8 @@ func (g *groupAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 		g.conflicts.Snapshot(s)
 	}
 	g.overflow.traffic.Checkpoint()
+	g.overflow.rewrites.Checkpoint()
+	g.paging.traffic.Checkpoint()
 	return groupstate.Snapshot(s, g.ctx, &g.out, &g.aggs, g.table)
 }
 

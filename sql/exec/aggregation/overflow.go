@@ -49,9 +49,11 @@ const cacheShare = 8
 // groupOverflow has the trees of a GROUP BY.
 type groupOverflow struct {
 	trees    *overflow.Store
+	stamped  *overflow.Store     // takes its place with a time to live: see stamped.go
 	counting []countingAggregate // nil if no group can have a tree
 	limit    int
 	traffic  overflow.Traffic
+	setLimits
 }
 
 // countingAggregate is an aggregate that counts its values.
@@ -59,7 +61,7 @@ type countingAggregate struct {
 	aggregate.Counts
 	index  int
 	offset uintptr
-	once   bool // see aggregate.CountsOnce
+	sets   aggregate.Sets // nil unless the aggregate has aggregate.CountsOnce
 }
 
 func (c countingAggregate) in(v *groupState) unsafe.Pointer { return unsafe.Add(v.accs, c.offset) }
@@ -69,7 +71,7 @@ func (c countingAggregate) in(v *groupState) unsafe.Pointer { return unsafe.Add(
 func (c countingAggregate) weight(batchRetracts bool) int {
 	const setWeight = 32
 	switch {
-	case c.once:
+	case c.sets != nil:
 		return setWeight
 	case batchRetracts:
 		return 1
@@ -77,12 +79,15 @@ func (c countingAggregate) weight(batchRetracts bool) int {
 	return 0
 }
 
-// openOverflow restores the trees. They return to their groups if the query now has other aggregates, or cannot have trees.
+// openOverflow restores the trees. They return to their groups if the query now has other aggregates, has gained or lost a time to
+// live, or cannot have trees.
 func (g *groupAggregate) openOverflow() error {
-	o, s := &g.overflow, &g.spec
+	o, expires, onlySets := &g.overflow, g.spec.TTL > 0, true
 	for i, a := range g.aggs.Specs {
 		if a.Func != nil && a.Func.NewCounts != nil {
-			o.counting = append(o.counting, countingAggregate{a.Func.NewCounts(), i, g.aggs.Offsets[i], a.Func.Counting == aggregate.CountsOnce})
+			c := countingAggregate{Counts: a.Func.NewCounts(), index: i, offset: g.aggs.Offsets[i]}
+			c.sets, _ = c.Counts.(aggregate.Sets)
+			o.counting, onlySets = append(o.counting, c), onlySets && c.sets != nil
 		}
 	}
 	written, err := groupstate.WrittenAggregates(g.ctx, &g.aggs)
@@ -97,13 +102,21 @@ func (g *groupAggregate) openOverflow() error {
 	if o.trees, err = overflow.Open(g.ctx, "groups.pages"); err != nil {
 		return err
 	}
-	// A set in memory is so much faster that only the frequent checkpoints of a materialized table make its tree worthwhile.
-	isSet := func(c countingAggregate) bool { return c.once }
-	usable := s.TTL == 0 && g.canPage() && (s.FeedsTables || !slices.ContainsFunc(o.counting, isSet))
-	if !usable || !unchanged {
+	usable := o.counting != nil && g.canPage() && (!expires || onlySets)
+	if !usable || !unchanged || expires {
 		g.dissolveTrees(written)
 	}
-	if !usable {
+	if !unchanged || onlySets {
+		if o.stamped, err = overflow.Open(g.ctx, "groups.stamped"); err != nil {
+			return err
+		}
+		if !usable || !unchanged || !expires {
+			g.dissolveStampedTrees(written)
+		}
+	}
+	if usable {
+		g.limitSets()
+	} else {
 		o.counting = nil
 	}
 	return nil
@@ -129,6 +142,10 @@ func (g *groupAggregate) dissolveTrees(written []int) {
 // loadCounts moves the counts that the current batch needs to their accumulators.
 func (g *groupAggregate) loadCounts(rows []int32) {
 	o := &g.overflow
+	if g.spec.TTL > 0 {
+		g.loadStamped(rows)
+		return
+	}
 	if o.counting == nil || !slices.ContainsFunc(g.groups, (*groupState).overflows) {
 		return
 	}
@@ -150,7 +167,7 @@ func (g *groupAggregate) loadCounts(rows []int32) {
 
 func (c countingAggregate) load(v *groupState, t overflow.Tree, key string) {
 	var n int64
-	if c.once {
+	if c.sets != nil {
 		n = t.Get(key)
 	} else {
 		n = t.Set(key, 0)
@@ -177,6 +194,10 @@ func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 	if o.counting == nil {
 		return
 	}
+	if g.spec.TTL > 0 {
+		g.pageOutStamped()
+		return
+	}
 	retracts := slices.ContainsFunc(ops, operators.Op.Retracts)
 	for k, v := range g.groups {
 		had, has := v.overflows(), false
@@ -189,13 +210,18 @@ func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 		}
 		for _, c := range o.counting {
 			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > limit
-			busy := (had || large) && o.traffic.Busy(t, c.weight(retracts)*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had)
-			if large && !busy {
+			var due bool
+			if c.sets != nil && !g.spec.FeedsTables {
+				due = g.setIsDue(c, k, t, had)
+			} else if had || large {
+				due = !o.traffic.Busy(t, c.weight(retracts)*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had) && large
+			}
+			if due {
 				w := overflow.Writer{Tree: t}
 				c.TakeAll(c.in(v), func(key string, n int64) { w.Set(strings.Clone(key), n) })
 				w.Flush()
 			}
-			has = has || (had || large) && !t.Empty()
+			has = has || (had || due) && !t.Empty()
 		}
 		if has && !had {
 			v.header().LastAccess = min(v.header().LastAccess, 0) + overflowMark // an earlier time to live may have left a time

@@ -23,6 +23,7 @@ type groupPaging struct {
 	trees    *overflow.Store
 	pageable []int // the indexes of the aggregates; nil if no group can have a tree
 	attached []attachment
+	traffic  overflow.Traffic
 }
 
 // attachment is a paged accumulator that is attached to its tree for the current batch.
@@ -122,7 +123,7 @@ func (g *groupAggregate) detachTrees() {
 				continue
 			}
 			t := p.trees.Tree(g.batchKeys.Keys[k], i)
-			inMemory := size == 0 || v.header().Rows == 0 || g.overflow.traffic.Busy(t, int(g.batchKeys.Counts[k]), size, paged)
+			inMemory := size == 0 || v.header().Rows == 0 || p.traffic.Busy(t, int(g.batchKeys.Counts[k]), size, paged)
 			if inMemory && paged {
 				acc.PageIn(valueTree{t})
 				t.Drop()
@@ -142,6 +143,7 @@ func (g *groupAggregate) expireGroup(key string) {
 			g.paging.trees.Tree(key, i).Drop()
 		}
 	}
+	g.dropStampedTrees(key)
 	if g.conflicts != nil {
 		g.conflicts.Note(key, false)
 	}

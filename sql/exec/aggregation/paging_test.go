@@ -46,6 +46,13 @@ func retractingAggregates(t *testing.T) []opspec.Aggregate {
 	}
 }
 
+func retractingDistinctAggregates(t *testing.T) []opspec.Aggregate {
+	return []opspec.Aggregate{
+		aggregateOver(t, aggregate.Call{Name: "PERCENTILE", Retract: true, Distinct: true}, 4, 3),
+		aggregateOver(t, aggregate.Call{Name: "LAST_VALUE", Retract: true, Distinct: true}, 1),
+	}
+}
+
 func appendingAggregates(t *testing.T) []opspec.Aggregate {
 	return []opspec.Aggregate{
 		aggregateOver(t, aggregate.Call{Name: "COUNT", Distinct: true}, 1),
@@ -57,7 +64,7 @@ func appendingAggregates(t *testing.T) []opspec.Aggregate {
 // Between the rounds, an aggregate is dropped and added again. At the end, a time to live removes all groups.
 func TestPagingChangesNothing(t *testing.T) {
 	overflowtest.Early(t)
-	all := retractingAggregates(t)
+	all := append(retractingAggregates(t), retractingDistinctAggregates(t)...)
 	for seed := range *overflowSeeds {
 		rng := rand.New(rand.NewPCG(uint64(seed), 0))
 		script := append(exectest.Churn(rng, 0, 400, func() string { return pagingRow(rng) }), ot.Clock(20_000))

@@ -19,11 +19,24 @@ import (
 // (opstate.TTLSteps), which scans all stamps. So values need no timers.
 type valueExpiry struct {
 	expirers []aggregate.Expirer // by aggregate, nil for one without values; the slice is nil if no value expires
-	offsets  []uintptr           // of each aggregate's aggregate.Stamps in a group
+	offsets  []uintptr           // of each aggregate's Stamps in a group
 	Now      flow.Time           // the access time of the current rows
 }
 
-var stampsCodec = codec.MustFor[aggregate.Stamps]()
+// Stamps is the extra field of an aggregate.
+type Stamps struct {
+	aggregate.Stamps
+	// Sweep is nil unless some of the values are in a tree. It is stored after the stamps, so earlier releases refuse such a group.
+	Sweep *Sweep
+}
+
+// Sweep is the progress of removing the expired values from a tree.
+type Sweep struct {
+	Began flow.Time // the access time at which the latest sweep began
+	From  string    // the key at which it continues, or "" if it has ended
+}
+
+var stampsCodec, sweepCodec = codec.MustFor[aggregate.Stamps](), codec.MustFor[Sweep]()
 
 // ExpireValues makes room for stamps in each group. It must be called before the first group is made.
 func (a *Aggregator) ExpireValues() {
@@ -34,7 +47,7 @@ func (a *Aggregator) ExpireValues() {
 	fields := slices.Collect(a.GroupType.Fields())
 	for i, s := range a.Specs {
 		if s.HasValues() { // its accumulator is fields[i+1], because the header comes first
-			fields = append(fields, reflect.StructField{Name: "Stamps" + fields[i+1].Name, Type: reflect.TypeFor[aggregate.Stamps]()})
+			fields = append(fields, reflect.StructField{Name: "Stamps" + fields[i+1].Name, Type: reflect.TypeFor[Stamps]()})
 			a.GroupType = reflect.StructOf(fields)
 			e.expirers[i], e.offsets[i] = s.Func.NewExpirer(), a.GroupType.Field(len(fields)-1).Offset
 		}
@@ -42,12 +55,12 @@ func (a *Aggregator) ExpireValues() {
 	a.ValueTTL = e
 }
 
-// stamps returns the stamps of aggregate i in a group, or nil if its values do not expire.
-func (a *Aggregator) stamps(group unsafe.Pointer, i int) *aggregate.Stamps {
+// Stamps returns the stamps of aggregate i in a group, or nil if its values do not expire.
+func (a *Aggregator) Stamps(group unsafe.Pointer, i int) *Stamps {
 	if a.ValueTTL.expirers == nil || a.ValueTTL.expirers[i] == nil {
 		return nil
 	}
-	return (*aggregate.Stamps)(unsafe.Add(group, a.ValueTTL.offsets[i]))
+	return (*Stamps)(unsafe.Add(group, a.ValueTTL.offsets[i]))
 }
 
 // addStamped adds rows to aggregate i, and renews the stamps of their values if those expire.
@@ -55,7 +68,7 @@ func (a *Aggregator) addStamped(i int, groups []unsafe.Pointer, rows []int32, op
 	f, expires := a.Specs[i].Func, a.ValueTTL.expirers != nil && a.ValueTTL.expirers[i] != nil
 	// Forgotten counts the rows of a MIN or MAX whose values have expired. Their retractions may still come, and Stamp
 	// must cancel each before the next row is added. Otherwise the whole batch is added first.
-	rowByRow := expires && slices.ContainsFunc(groups, func(group unsafe.Pointer) bool { return a.stamps(group, i).Forgotten > 0 })
+	rowByRow := expires && slices.ContainsFunc(groups, func(group unsafe.Pointer) bool { return a.Stamps(group, i).Forgotten > 0 })
 	if !rowByRow {
 		f.Add(groups, a.Offsets[i], a.Args[i], rows, ops)
 	}
@@ -66,7 +79,7 @@ func (a *Aggregator) addStamped(i int, groups []unsafe.Pointer, rows []int32, op
 		if rowByRow {
 			f.Add(groups[k:k+1], a.Offsets[i], a.Args[i], rows[k:k+1], ops)
 		}
-		a.ValueTTL.expirers[i].Stamp(unsafe.Add(groups[k], a.Offsets[i]), a.stamps(groups[k], i), a.Args[i], int(r), a.ValueTTL.Now)
+		a.ValueTTL.expirers[i].Stamp(unsafe.Add(groups[k], a.Offsets[i]), &a.Stamps(groups[k], i).Stamps, a.Args[i], int(r), a.ValueTTL.Now)
 	}
 }
 
@@ -74,17 +87,22 @@ func (a *Aggregator) addStamped(i int, groups []unsafe.Pointer, rows []int32, op
 func (a *Aggregator) Expire(group unsafe.Pointer, until flow.Time) {
 	for i, e := range a.ValueTTL.expirers {
 		if e != nil {
-			e.Expire(unsafe.Add(group, a.Offsets[i]), a.stamps(group, i), until, a.ValueTTL.Now)
+			e.Expire(unsafe.Add(group, a.Offsets[i]), &a.Stamps(group, i).Stamps, until, a.ValueTTL.Now)
 		}
 	}
 }
 
 // appendStamps encodes the stamps of aggregate i in a group, if it has any. They are stored after its accumulator.
 func (a *Aggregator) appendStamps(buf []byte, group unsafe.Pointer, i int) ([]byte, error) {
-	if s := a.stamps(group, i); s != nil {
-		return stampsCodec.Append(buf, s)
+	s := a.Stamps(group, i)
+	if s == nil {
+		return buf, nil
 	}
-	return buf, nil
+	buf, err := stampsCodec.Append(buf, &s.Stamps)
+	if err != nil || s.Sweep == nil {
+		return buf, err
+	}
+	return sweepCodec.Append(buf, s.Sweep)
 }
 
 // readStamps reads what appendStamps has written. If the restored job has no time to live, the stamps are read and
@@ -93,9 +111,14 @@ func (a *Aggregator) readStamps(buf []byte, group unsafe.Pointer, i int) ([]byte
 	if len(buf) == 0 {
 		return nil, nil
 	}
-	s := a.stamps(group, i)
+	s := a.Stamps(group, i)
 	if s == nil {
-		s = new(aggregate.Stamps)
+		s = new(Stamps)
 	}
-	return stampsCodec.Read(buf, s)
+	buf, err := stampsCodec.Read(buf, &s.Stamps)
+	if err != nil || len(buf) == 0 {
+		return buf, err
+	}
+	s.Sweep = new(Sweep)
+	return sweepCodec.Read(buf, s.Sweep)
 }

@@ -21,6 +21,9 @@ func (t Tree) merge(id int64, changes []Entry) (siblings []byte, emptied bool) {
 	if p.level == 0 {
 		t.store.Trim()
 		t.store.leafBuf = mergeLeaf(t.store.leafBuf[:0], p.entries, changes)
+		if string(t.store.leafBuf) == p.entries { // a checkpoint need not write it again
+			return nil, false
+		}
 		return t.writeParts(id, 0, t.store.leafBuf), len(t.store.leafBuf) == 0
 	}
 	var merged []byte
