@@ -188,6 +188,22 @@ func (c countingAggregate) loadNextBest(v *groupState, t overflow.Tree) {
 	}
 }
 
+// fewValues never make a group worth a tree, however wide they are.
+const fewValues = 1 << 8
+
+// staysInMemory is a quick test that a group without trees needs none. It runs for each group of each batch.
+func (o *groupOverflow) staysInMemory(v *groupState) bool {
+	if o.limit == math.MaxInt || v.header().Rows == 0 {
+		return true
+	}
+	for i := range o.counting {
+		if c := &o.counting[i]; c.Len(unsafe.Add(v.accs, c.offset)) > min(o.limit, fewValues) {
+			return false
+		}
+	}
+	return true
+}
+
 // pageOutCounts empties the accumulators of the current batch that have grown too large, and updates the marks of their groups.
 func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 	o := &g.overflow
@@ -201,7 +217,7 @@ func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 	retracts := slices.ContainsFunc(ops, operators.Op.Retracts)
 	for k, v := range g.groups {
 		had, has := v.overflows(), false
-		if !had && (o.limit == math.MaxInt || v.header().Rows == 0) {
+		if !had && o.staysInMemory(v) {
 			continue
 		}
 		limit := o.limit

@@ -1,7 +1,7 @@
 package aggregation
 
 import (
-	"math"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/flow"
@@ -63,9 +63,13 @@ func (g *groupAggregate) dissolveStampedTrees(written []int) {
 func (g *groupAggregate) loadStamped(rows []int32) {
 	o := &g.overflow
 	for _, c := range o.counting {
+		paged := func(v *groupState) bool { return g.aggs.Stamps(v.accs, c.index).Sweep != nil }
+		if !slices.ContainsFunc(g.groups, paged) {
+			continue
+		}
 		for i, k := range g.batchKeys.KeyOfRow {
 			v := g.groups[k]
-			if g.aggs.Stamps(v.accs, c.index).Sweep == nil {
+			if !paged(v) {
 				continue
 			}
 			if key, missing := c.Missing(c.in(v), g.aggs.Args[c.index], int(rows[i])); missing {
@@ -80,10 +84,11 @@ func (g *groupAggregate) loadStamped(rows []int32) {
 // pageOutStamped is pageOutCounts. It also advances the sweeps of the batch's groups.
 func (g *groupAggregate) pageOutStamped() {
 	o := &g.overflow
-	for _, c := range o.counting {
-		for k, v := range g.groups {
+	for k, v := range g.groups {
+		small := o.staysInMemory(v)
+		for _, c := range o.counting {
 			s := g.aggs.Stamps(v.accs, c.index)
-			if s.Sweep == nil && o.limit == math.MaxInt {
+			if s.Sweep == nil && small {
 				continue
 			}
 			t, now := o.stamped.Tree(g.batchKeys.Keys[k], c.index), v.header().LastAccess
