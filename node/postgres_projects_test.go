@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -78,4 +79,23 @@ func TestPostgresViewWithUnreadColumns(t *testing.T) {
 	s.expect(`CREATE VIEW staged AS SELECT id, state, cents FROM shop.orders;
 		CREATE MATERIALIZED VIEW total AS SELECT sum(cents) FROM staged`, "")
 	s.await("TABLE total", "18352")
+}
+
+func TestAddressesReachClientsWithTheirType(t *testing.T) {
+	a := attachShop(t, `CREATE TABLE t (id int PRIMARY KEY, ip inet, net cidr);
+		INSERT INTO t VALUES (1, '10.0.0.9', '10.0.0.0/8'), (2, '2001:db8::1/64', '::ffff:1.2.3.0/120'), (3, NULL, NULL)`)
+	a.create("m", "TABLE shop.public.t", "")
+	a.s.await("SELECT count(*) FROM m", "3")
+	a.s.expect("SELECT data_type FROM information_schema.columns WHERE table_name = 'm' ORDER BY 1", "cidr inet integer")
+	for _, table := range []string{"m", "shop.public.t"} {
+		for id, want := range map[int]string{
+			1: "10.0.0.9/32 10.0.0.0/8", 2: "2001:db8::1/64 ::ffff:1.2.3.0/120", 3: "invalid Prefix invalid Prefix",
+		} {
+			var ip, net netip.Prefix // pgx asks for the binary format
+			err := a.s.QueryRow(t.Context(), "SELECT ip, net FROM "+table+" WHERE id = $1", id).Scan(&ip, &net)
+			if got := ip.String() + " " + net.String(); err != nil || got != want {
+				t.Errorf("row %d of %s: got %s, %v; want %s", id, table, got, err, want)
+			}
+		}
+	}
 }

@@ -7,12 +7,15 @@ import (
 )
 
 // This file implements Config.MarksUUIDs. The engine carries a uuid of an attached database as a string. A mark in the type of the
-// result's column lets the caller present it as a uuid again.
+// result's column lets the caller present it as a uuid again. The same goes for an inet or a cidr, whose mark is that name.
 
 // resultType is the type of a result's column. source may be nil.
 func (s *Session) resultType(t types.Type, source *plan.SourceType) types.Type {
 	switch {
-	case !s.config.MarksUUIDs || source == nil || source.Class != plan.UUIDClass || source.Declared:
+	case !s.config.MarksUUIDs || source == nil || source.Declared:
+	case source.Class == plan.CanonicalClass && t.Kind == types.Varchar && (source.Name == "inet" || source.Name == "cidr"):
+		t.Interval = source.Name
+	case source.Class != plan.UUIDClass:
 	case t.Kind == types.Varchar:
 		t.Interval = ast.UUID
 	case t.Kind == types.Array:

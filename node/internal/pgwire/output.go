@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"math"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +36,10 @@ var oids = map[types.Kind]uint32{
 }
 
 // spelled are the types whose text PostgreSQL's dialect puts into a string column, by the mark of that column.
-var spelled = map[string]uint32{pgtext.Numeric: pgtype.NumericOID, pgtext.Interval: pgtype.IntervalOID, ast.UUID: pgtype.UUIDOID}
+var spelled = map[string]uint32{
+	pgtext.Numeric: pgtype.NumericOID, pgtext.Interval: pgtype.IntervalOID, ast.UUID: pgtype.UUIDOID,
+	"inet": pgtype.InetOID, "cidr": pgtype.CIDROID,
+}
 
 // marked are the types of PostgreSQL that columns hold as strings.
 var marked = map[string]uint32{
@@ -236,6 +240,8 @@ func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error)
 			decoded = &pgtype.Interval{}
 		case pgtype.UUIDOID:
 			decoded = &pgtype.UUID{}
+		case pgtype.InetOID, pgtype.CIDROID:
+			decoded = &netip.Prefix{}
 		}
 		if err := o.codecs.Scan(oid, pgtype.TextFormatCode, []byte(v.(string)), decoded); err != nil {
 			return nil, err

@@ -33,6 +33,7 @@ var dataTypes = []dataType{
 	{1184, 1185, "timestamptz", "timestamp with time zone", 8, "D"}, {1186, 1187, "interval", "", 16, "T"},
 	{1700, 1231, "numeric", "", -1, "N"}, {regclass, 2210, "regclass", "", 4, "N"}, {regtype, 2211, "regtype", "", 4, "N"},
 	{2950, 2951, "uuid", "", 16, "U"}, {3802, 3807, "jsonb", "", -1, "U"}, {regnamespace, 4090, "regnamespace", "", 4, "N"},
+	{650, 651, "cidr", "", -1, "I"}, {869, 1041, "inet", "", -1, "I"},
 }
 
 // arrayRecv is the OID of the function array_recv.
@@ -41,7 +42,7 @@ const arrayRecv = 2400
 // function names the function that reads or writes the binary format of t. Drivers choose their decoder by that name.
 // It is not in pg_proc, so its OID only differs from 0.
 func (t dataType) function(suffix string) objectName {
-	if t.category == "D" || slices.Contains([]string{"json", "jsonb", "interval", "numeric", "uuid"}, t.name) {
+	if t.category == "D" || t.category == "I" || slices.Contains([]string{"json", "jsonb", "interval", "numeric", "uuid"}, t.name) {
 		suffix = "_" + suffix
 	}
 	return objectName{int64(t.oid), t.name + suffix}
