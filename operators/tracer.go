@@ -145,6 +145,9 @@ func (t *Tracer) aside(f func()) {
 	t.announce(announced)
 }
 
+// IsTraced reports whether the operator is processing a traced record.
+func (c *Context) IsTraced() bool { return c.Tracer.in(c.step) }
+
 // Untraced calls f, whose output is no result of the current record.
 func (c *Context) Untraced(f func()) { c.Tracer.aside(f) }
 

@@ -144,6 +144,9 @@ func (o *materializedGroup) touchGroups() {
 	}
 }
 
+// EmitDeferred implements operators.Deferrer.
+func (o *materializedGroup) EmitDeferred() { o.changes.EmitDeferred() }
+
 // Blocked implements operators.Blocker.
 func (o *materializedGroup) Blocked() bool { return o.changes.Blocked() }
 

@@ -11,8 +11,9 @@
 // Queries do not call the operator. They read its entries from the last completed checkpoint, and rows.go decodes and filters
 // them. prune.go drops unused columns, columns.go packs the rows of a scan, and batches.go turns the result into batches.
 //
-// publish.go passes the table's changes to other tables of the same job, and backfill.go fills those that are new. narrow.go
-// serves readers that know the table from before a column was added. truncate.go empties the copy of a captured table.
+// publish.go passes the table's changes to other tables of the same job, and backfill.go fills those that are new. merge.go
+// nets the changes of a key between two barriers. narrow.go serves readers that know the table from before a column was added.
+// truncate.go empties the copy of a captured table.
 //
 // tracker.go derives two more structures from the rows, which are stored in pages (pages.go). The change log has the recent
 // changes, for subscriptions and mirrors: changelog.go writes it, and changereader.go reads it from a checkpoint. An index

@@ -41,9 +41,10 @@ type Publisher struct {
 	// Text formats a batch of changes for traces.
 	Text func(v any) string
 
-	ctx  *operators.Context
-	read groupReader
-	turn turn
+	ctx    *operators.Context
+	read   groupReader
+	turn   turn
+	merged merger // empty during a backfill, which reads the table's present rows
 }
 
 type reader struct {
@@ -204,7 +205,11 @@ func (p *Publisher) sendPiece(r *reader) {
 
 // Watermark is the operator's. At the end of its input it completes the backfills, since no alarm follows.
 func (p *Publisher) Watermark(w flow.Watermark) (done bool) {
-	if w.Time < flow.MaxTime || p.filling() == nil {
+	if w.Time < flow.MaxTime {
+		return true
+	}
+	p.EmitDeferred()
+	if p.filling() == nil {
 		return true
 	}
 	p.sendPiece(p.filling())
@@ -214,11 +219,43 @@ func (p *Publisher) Watermark(w flow.Watermark) (done bool) {
 // HasReaders reports whether changes must be published.
 func (p *Publisher) HasReaders() bool { return len(p.readers) > 0 }
 
-// Replace publishes the change of a key from one packed row to another. An empty string stands for no row.
+// Replace publishes the change of a key from one packed row to another. An empty string stands for no row. It may keep after.
 func (p *Publisher) Replace(key, before, after string) {
-	if before != after {
-		p.publish(key, before, after, storedRow{after, int64(min(len(after), 1))})
+	c := netChange{key, before, after}
+	if before != after && !p.holdsBack(c) {
+		p.publishNet(c)
 	}
+}
+
+// count publishes that a table without a key has gained or lost a copy of a row, and has so many now. Only the first copy is held back, so
+// a reader never loses one that it lacks.
+func (p *Publisher) count(row string, gained bool, copies int64) {
+	c, isFirst := netChange{row, row, ""}, copies == 0
+	if gained {
+		c, isFirst = netChange{row, "", row}, copies == 1
+	}
+	if !isFirst || !p.holdsBack(c) {
+		p.publish(row, c.before, c.after, storedRow{row, copies})
+	}
+}
+
+// holdsBack reports whether a change is left to EmitDeferred. Otherwise no earlier change of its key is.
+func (p *Publisher) holdsBack(c netChange) bool {
+	if p.ctx.IsTraced() {
+		p.ctx.Untraced(p.EmitDeferred)
+		return false
+	}
+	return p.filling() == nil && p.merged.take(c)
+}
+
+func (p *Publisher) publishNet(c netChange) {
+	p.publish(c.key, c.before, c.after, storedRow{c.after, int64(min(len(c.after), 1))})
+}
+
+// EmitDeferred is operators.Deferrer's. It emits all changes so far, also those that were held back to be merged.
+func (p *Publisher) EmitDeferred() {
+	p.merged.release(p.publishNet)
+	p.Flush()
 }
 
 // publish is Replace for a key whose entry is now.
@@ -238,8 +275,11 @@ func (p *Publisher) publish(key, before, after string, now storedRow) {
 	}
 }
 
-// Flush emits the changes so far. Call it after each input batch.
+// Flush emits the changes that are not held back. Call it after each input batch.
 func (p *Publisher) Flush() {
+	if p.merged.isFull() {
+		p.merged.release(p.publishNet)
+	}
 	for _, r := range p.readers {
 		r.out.Flush()
 	}

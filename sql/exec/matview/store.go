@@ -112,6 +112,9 @@ func (o *store) Open(ctx *operators.Context) (err error) {
 // Watermark implements operators.Operator.
 func (o *store) Watermark(w flow.Watermark) bool { return o.changes.Watermark(w) }
 
+// EmitDeferred implements operators.Deferrer.
+func (o *store) EmitDeferred() { o.changes.EmitDeferred() }
+
 // Blocked implements operators.Blocker.
 func (o *store) Blocked() bool { return o.changes.Blocked() }
 
@@ -205,14 +208,8 @@ func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) 
 			o.ctx.Fail(connectors.Permanent(errUnknownRow))
 			return
 		}
-		if !o.changes.HasReaders() {
-			continue
-		}
-		row := strings.Clone(o.batchKeys.Keys[k])
-		if now := (storedRow{row, values[k].copies}); b.Op(int(rows[i])).Retracts() {
-			o.changes.publish(row, row, "", now)
-		} else {
-			o.changes.publish(row, "", row, now)
+		if o.changes.HasReaders() {
+			o.changes.count(strings.Clone(o.batchKeys.Keys[k]), !b.Op(int(rows[i])).Retracts(), values[k].copies)
 		}
 	}
 }

@@ -154,9 +154,7 @@ func (p *Plan) groupFactory(n *logical.Node, op *logical.GroupOp) factory {
 	spec.FeedsTables = spec.DueColumn < 0 && p.isReadOnlyAtCheckpoints(n)
 	spec.HoldsChanges = spec.FeedsTables && p.isRepeatedByJoin(n)
 	spec.ReadsAllValues = spec.DueColumn < 0 && !spec.AtEnd && costOfCalls(n.Calls).reads != ""
-	if spec.HoldsChanges || spec.FeedsTables && slices.ContainsFunc(spec.Aggregates, opspec.Aggregate.Collects) {
-		spec.MiniBatch = true // such a result is not needed after each row, or is too expensive to compute then
-	}
+	spec.MiniBatch = spec.MiniBatch || spec.FeedsTables // such a result is not needed after each row
 	if global := p.globalGroup(n, spec); global != nil {
 		return global
 	}
