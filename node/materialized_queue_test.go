@@ -100,7 +100,7 @@ func TestStatementsWaitForQueuedTables(t *testing.T) {
 			{"TABLE m6", "ALTER MATERIALIZED TABLE @ SUSPEND; SHOW MATERIALIZED TABLES LIKE '@'", "~SUSPENDED"},
 			{"TABLE m6", "CREATE OR ALTER MATERIALIZED TABLE @ AS SELECT n + 1 AS n FROM m6; TABLE @", "2"},
 			{"TABLE bag", "CREATE INDEX by_n ON @ (n); SELECT g FROM @ WHERE n = 1", "a"},
-			{"TABLE m7", "CREATE MATERIALIZED TABLE apart AS SELECT @.n FROM @, feed WHERE @.n = feed.n; TABLE apart", "1"},
+			{"TABLE m7", "CREATE MATERIALIZED TABLE apart AS TABLE @ UNION ALL SELECT n FROM feed WHERE n < 0; TABLE apart", "1"},
 			{"TABLE m8", "DROP MATERIALIZED TABLE @; SHOW MATERIALIZED TABLES LIKE '@'", ""},
 		} {
 			name := fmt.Sprint("q", i)
@@ -140,7 +140,8 @@ func TestOnlyTablesOfTheJobAreQueued(t *testing.T) {
 		for i, query := range []string{"TABLE m1", "SELECT g FROM bag UNION ALL SELECT g FROM feed", "SELECT t1.g FROM t1, m2"} {
 			s.expect(fmt.Sprintf("CREATE MATERIALIZED TABLE t%d AS %s", i, query), "")
 		}
-		if strings.Contains(s.notices, queuedNote) {
+		s.expect("DROP MATERIALIZED TABLE m3; TABLE m4; DROP MATERIALIZED TABLE m4; TABLE m5; ALTER MATERIALIZED TABLE m1 RESUME", "~1")
+		if strings.Contains(s.notices, queuedNote) || strings.Contains(s.notices, "remain in the store") {
 			t.Error(s.notices)
 		}
 	})
@@ -208,6 +209,9 @@ func TestQueuedTablesFailAlone(t *testing.T) {
 		queue(s, "bad", "SELECT n * f AS n FROM m1, factors")
 		queue(s, "above", "TABLE bad")
 		queue(s, "dropped", "TABLE bad")
+		queue(s, "dropped_too", "TABLE dropped")
+		queue(s, "replaced", "TABLE bad")
+		queue(s, "altered", "TABLE bad")
 		queue(s, "good", "TABLE m1")
 		objects, _ := r.last().Objects(t.Context())
 		// As a DROP that has looked for readers just before the CREATE.
@@ -220,16 +224,22 @@ func TestQueuedTablesFailAlone(t *testing.T) {
 		s.expect("CREATE MATERIALIZED TABLE more AS TABLE bad", "!RESUME it, or drop it")
 		s.expect("ALTER MATERIALIZED TABLE above RESUME", "!materialized table bad has failed")
 		r.cli(0, "ALTER MATERIALIZED TABLE `bad` RESUME", "why", "bad")
-		s.expect("DROP MATERIALIZED TABLE dropped; SHOW MATERIALIZED TABLES LIKE 'dropped'", "")
+		s.expect("SHOW CREATE MATERIALIZED TABLE bad", "~factors")
+		s.expect("DROP MATERIALIZED TABLE dropped", "!is read by dropped_too")
+		s.expect("DROP MATERIALIZED TABLE dropped CASCADE; SHOW MATERIALIZED TABLES LIKE 'dropped%'", "")
+		s.expect("CREATE OR ALTER MATERIALIZED TABLE replaced"+eachSecond+"TABLE m1; ALTER MATERIALIZED TABLE altered AS TABLE replaced", "")
+		r.advances("TABLE altered")
 		s.expect(declare+"; ALTER MATERIALIZED TABLE bad RESUME; ALTER MATERIALIZED TABLE above RESUME", "")
-		s.await("TABLE above", "14")
+		s.await("TABLE above", "21")
 	})
 }
 
 func TestQueueOutlastsRollbacks(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		r := newChangeRig(t, 1)
+		r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=2")
 		s := r.createLargeJob()
+		s.expect("CREATE MATERIALIZED TABLE apart AS TABLE feed", "")
+		queue(s, "counts", "SELECT g, COUNT(*) AS n FROM bag GROUP BY g")
 		r.at(2, func(func() (any, error)) (any, error) { return metadata.ErrExists, nil })
 		queue(s, "retried", "TABLE m1")
 		r.advances("TABLE retried")
@@ -243,15 +253,26 @@ func TestQueueOutlastsRollbacks(t *testing.T) {
 		}
 		r.mu.Unlock()
 		before := r.changes()
-		queue(s, "undone", "TABLE m1")
+		queue(s, "undone", "TABLE counts")
+		began := time.Now()
+		for _, query := range []string{"TABLE undone", "SELECT n FROM undone WHERE g = 'a'"} {
+			s.expect("SET statement_timeout = '1s'", "")
+			s.expect(query, "!timeout")
+		}
+		s.expect("SET statement_timeout = 0; DROP MATERIALIZED TABLE apart", "")
+		if time.Since(began) > 5*time.Second {
+			t.Errorf("the statements have waited for the queue for %v", time.Since(began))
+		}
 		s.expect("TABLE undone", "!rolled back")
 		r.advances("TABLE retried")
-		if r.changes() != before+5 {
-			t.Errorf("a change that is always rolled back was tried %d times", r.changes()-before)
+		if r.changes() != before+1+5 { // with the DROP
+			t.Errorf("a change that is always rolled back was tried %d times", r.changes()-before-1)
 		}
 		r.at(0, nil)
+		s.expect("DROP MATERIALIZED TABLE counts", "!is read by undone")
+		s.expect("ALTER MATERIALIZED TABLE counts AS SELECT g, CAST(n AS BIGINT) AS n FROM bag GROUP BY g, n", "") // it has another key
 		s.expect("ALTER MATERIALIZED TABLE undone RESUME", "")
-		r.advances("TABLE undone")
+		r.advances("SELECT COUNT(*) FROM undone")
 	})
 }
 
@@ -270,6 +291,12 @@ func TestQueuedTablesHaveTheirAuthorsRights(t *testing.T) {
 			t.Errorf("bob has queued a table for the job of another team: %s", put)
 		}
 		ann.expect("TABLE by_ann", "a|4711")
+		c.editRules(twoTeams, twoTeams+"tables: [{names: [pay, m1, 'o*'], alter: {groups: [billing, oncall]}}]\n")
+		otto := c.pg("otto") // he may alter only some tables of the job
+		otto.expect("CREATE MATERIALIZED TABLE own"+eachSecond+"TABLE pay; TABLE own; DROP MATERIALIZED TABLE own", "a|4711")
+		if !strings.Contains(otto.notices, "cannot join the job") {
+			t.Errorf("otto's table has not got a job of its own: %s", otto.notices)
+		}
 		c.expectOwner("group:billing", "by_root", "by_ann")
 		if users := c.weir("root", "changes"); !strings.Contains(users, "root") || runningJobs(root) != 1 {
 			t.Errorf("root's table was not added as root: %s", users)

@@ -73,14 +73,18 @@ func (s *Session) started(e *Entry) (*Entry, error) {
 	return nil, cmp.Or(e.queueFailure(), waiting, ErrChanged)
 }
 
-// AwaitQueue waits until the tables that are queued now have been added to their jobs, or have failed. A statement that concerns the
-// readers of a table calls it first, so that it finds them all.
-func (s *Session) AwaitQueue() error {
+// AwaitQueue waits until the tables that are now queued for the dataflow of the materialized table e have joined it, or have failed. A
+// statement that concerns the readers of e calls it first, so that it finds them all.
+func (s *Session) AwaitQueue(e *Entry) error {
+	dataflow := e.Materialized.Queued
+	if e.Materialized.Dataflow != nil {
+		dataflow = e.Materialized.Dataflow.ID
+	}
 	objects, err := s.unguarded().Load(ofTable)
 	if err != nil {
 		return err
 	}
-	return s.awaitAll(Tables{objects: objects}.Queued())
+	return s.awaitAll(slices.DeleteFunc(Tables{objects: objects}.Queued(), func(q *Entry) bool { return q.Materialized.Queued != dataflow }))
 }
 
 func (s *Session) awaitAll(queued []*Entry) error {

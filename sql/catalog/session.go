@@ -178,7 +178,7 @@ func (s *Session) Relation(name ast.Name, hints []ast.Hint) (*plan.Relation, err
 		return nil, err
 	}
 	e, err := s.Entry(path)
-	if e.IsQueued() && (e.Materialized.Failure != "" || s.Running != nil && s.Running()) {
+	if e.IsQueued() && s.Await != nil && (e.Materialized.Failure != "" || s.Running != nil && s.Running()) {
 		e, err = s.started(e)
 	}
 	if err != nil {

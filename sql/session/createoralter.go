@@ -52,7 +52,7 @@ func (s *Session) alterAsCreated(ctx context.Context, engine Materializer, old *
 	}
 	var note string
 	switch {
-	case resumed != nil && resumed.SameRows(old) && (resumes || start.SameMode(old.Materialized.Start)):
+	case resumed != nil && !old.IsQueued() && resumed.SameRows(old) && (resumes || start.SameMode(old.Materialized.Start)):
 		note, err = s.keepingState(ctx, engine, old, resumed)
 	case resumes:
 		note, err = s.replaceQuery(ctx, engine, old, e, resumed, shares)

@@ -33,10 +33,8 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	}
 	if err := s.awaitReaders(d.Name); err != nil {
 		return err
-	} else if failed := s.failedInQueue(d.Name); failed != nil {
-		return s.dropFailedInQueue(failed)
 	}
-	e, _, err := s.findMaterialized(d.Name)
+	e, err := s.findDefined(d.Name)
 	if err != nil {
 		if d.IfExists && s.isAbsent(d.Name) {
 			s.config.Notes("there is no materialized table " + d.Name.Last())
@@ -47,6 +45,9 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	all, err := s.Catalog.MaterializedTables()
 	if err != nil {
 		return err
+	}
+	for _, q := range all.Queued() {
+		all.ByName[q.Name()] = q
 	}
 	doomed := all.Downstream(e)
 	if len(doomed) > 1 && !d.Cascade {
@@ -73,6 +74,11 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 
 // dropLast drops the last of some tables, together with those of them that are in its dataflow.
 func (s *Session) dropLast(ctx context.Context, engine Materializer, tables []*catalog.Entry) (dropped []*catalog.Entry, err error) {
+	for _, e := range slices.Backward(tables) {
+		if e.IsQueued() { // it has only its entry, and no table with a job reads it
+			return []*catalog.Entry{e}, s.Catalog.DropMaterialized(e)
+		}
+	}
 	e := tables[len(tables)-1]
 	if e.Materialized.Dataflow == nil {
 		_, err = s.changeTables(ctx, engine, ownJobChange(e, nil, nil))

@@ -104,6 +104,9 @@ func (s *Session) definitionOf(name ast.Name) *materialized.Table {
 	if d := s.definitions[key]; now.Before(d.expires) {
 		return d.table
 	}
+	if e, _ := s.Catalog.Entry(path); e.IsQueued() { // likewise. Only a statement that runs can be cancelled while it waits
+		return nil
+	}
 	e, _ := s.Catalog.Materialized(path) // likewise
 	if e == nil || e.Materialized.External {
 		return nil

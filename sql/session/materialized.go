@@ -129,7 +129,9 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if err != nil {
 		return err
 	}
-	if st.OrAlter {
+	if failed := s.failedInQueue(st.Table.Name); failed != nil && st.OrAlter {
+		return s.alterAsCreated(ctx, engine, failed, st, script)
+	} else if st.OrAlter {
 		if old, err := s.Catalog.Materialized(path); err != nil {
 			return err
 		} else if old != nil {
@@ -351,8 +353,12 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	if err != nil {
 		return err
 	}
-	if failed := s.failedInQueue(st.Name); failed != nil && st.Action == "RESUME" {
-		return s.requeue(failed)
+	if failed := s.failedInQueue(st.Name); failed != nil && (st.Action == "RESUME" || st.Query != nil) {
+		note, err := s.alterFailedInQueue(ctx, engine, s.withErrorPolicy(failed), st.Query, script)
+		if err == nil {
+			s.config.Notes("materialized table " + st.Name.Last() + " " + note)
+		}
+		return err
 	}
 	e, t, err := s.findMaterialized(st.Name)
 	if err != nil && st.IfExists && s.isAbsent(st.Name) {
@@ -495,12 +501,15 @@ func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, 
 // old, or nil if the table must not keep its state.
 func (s *Session) replaceQuery(ctx context.Context, engine Materializer, old, e, resumed *catalog.Entry, shares bool) (
 	note string, err error) {
+	if old.IsQueued() {
+		return s.startInPlaceOf(ctx, engine, old, e)
+	}
 	defer func() {
 		if err == nil {
 			s.awaitSwitch(ctx, engine, e.Path)
 		}
 	}()
-	if err := s.Catalog.AwaitQueue(); err != nil {
+	if err := s.Catalog.AwaitQueue(old); err != nil {
 		return "", err
 	}
 	all, err := s.Catalog.MaterializedTables()

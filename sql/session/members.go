@@ -28,7 +28,7 @@ func (s *Session) analyzed(e *catalog.Entry) (_ *catalog.Entry, shares bool, err
 	if m.Inputs, err = s.Catalog.Inputs(e); err != nil {
 		return nil, false, err
 	}
-	m.Dataflow, m.Stateful, m.Basis, m.Bounded = nil, nil, "", job.Bounded && !m.Full && !m.External
+	m.Dataflow, m.Queued, m.Stateful, m.Basis, m.Bounded = nil, "", nil, "", job.Bounded && !m.Full && !m.External
 	shares = !m.Full && !m.External && !job.Bounded && !RunsWorkers(job.Script) &&
 		!slices.ContainsFunc(m.Inputs, func(in catalog.Input) bool { return in.Temporary })
 	if err := s.assignSlots(&changed, shares); err != nil {
@@ -119,7 +119,9 @@ func (s *Session) join(ctx context.Context, engine Materializer, e *catalog.Entr
 			return err
 		} else if now := all.ByName[e.Name()]; now == nil && old != "" || now != nil && now.Text != old {
 			return catalog.ErrChanged
-		} else if now, _ := s.Catalog.Entry(e.Path); now.IsQueued() { // the leader checks it again
+		}
+		now, _ := s.Catalog.Entry(e.Path) // the leader checks it again
+		if now.IsQueued() != (s.replaced != nil) || now.IsQueued() && now.Text != s.replaced.Text {
 			return catalog.ErrChanged
 		}
 		home, needed, err := s.homeOf(e, all)

@@ -2,9 +2,7 @@ package session
 
 import (
 	"cmp"
-	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -83,7 +81,7 @@ func queueAt(e *catalog.Entry) (dataflow string, inSeries bool) {
 // queued returns e as it is stored in the queue of a dataflow. Input.From marks the members that it reads.
 func queued(e *catalog.Entry, dataflow string) catalog.Materialized {
 	m := *e.Materialized
-	m.Queued, m.Failure, m.Inputs = dataflow, "", slices.Clone(m.Inputs)
+	m.Queued, m.Inputs = dataflow, slices.Clone(m.Inputs)
 	for i, in := range m.Inputs {
 		if in.Kind == catalog.InputMaterialized {
 			m.Inputs[i].From = in.Name()
@@ -95,13 +93,14 @@ func queued(e *catalog.Entry, dataflow string) catalog.Materialized {
 // tryQueue reports whether it has queued the new table e. If the plan or the leader refuses that, the ordinary start tells the user why.
 func (s *Session) tryQueue(e *catalog.Entry) bool {
 	neighbour, dataflow, inSeries := s.queueOf(e)
-	if !inSeries {
+	if !inSeries || s.replaced != nil {
 		return false
 	}
 	var warnings []string
 	planner, m := s.quietSession(), queued(e, dataflow)
 	planner.config.Unused = func(text string) { warnings = append(warnings, text) }
-	if planner.planAlone(e.With(m), neighbour.Materialized.Settings) != nil || s.Catalog.PutMaterialized(e, "", m) != nil {
+	m.Settings = planner.memberSettings(m.Settings, neighbour.Materialized.Settings)
+	if planner.planAlone(e.With(m)) != nil || s.Catalog.PutMaterialized(e, "", m) != nil {
 		return false
 	}
 	for _, text := range warnings {
@@ -110,10 +109,10 @@ func (s *Session) tryQueue(e *catalog.Entry) bool {
 	return true
 }
 
-// planAlone plans a queued table as its dataflow will, but without the other members. common are the settings of one of those.
-func (s *Session) planAlone(e *catalog.Entry, common map[string]string) error {
+// planAlone plans a queued table as its dataflow will, but without the other members.
+func (s *Session) planAlone(e *catalog.Entry) error {
 	m, members := *e.Materialized, map[string]*catalog.Entry{}
-	m.Settings, m.Inputs, s.flow = s.memberSettings(m.Settings, common), slices.Clone(m.Inputs), materialized.NewDataflow("")
+	m.Inputs, s.flow = slices.Clone(m.Inputs), materialized.NewDataflow("")
 	for i := range m.Inputs {
 		in := &m.Inputs[i]
 		if in.Kind == catalog.InputMaterialized {
@@ -138,13 +137,9 @@ func (s *Session) planAlone(e *catalog.Entry, common map[string]string) error {
 
 // awaitQueued implements catalog.Session.Await. The leader tells the status of a queued table only when it has added it to its job.
 func (s *Session) awaitQueued(e *catalog.Entry) error {
-	ctx := s.statement
-	if ctx.Err() != nil { // it has ended, and a query is being described or looked up
-		ctx = context.Background()
-	}
 	engine, err := s.materializer()
 	if err == nil {
-		_, err = engine.TableStatus(ctx, e.Name(), e.Materialized.ID)
+		_, err = engine.TableStatus(s.statement, e.Name(), e.Materialized.ID)
 	}
 	return err
 }
@@ -162,50 +157,11 @@ func (s *Session) awaitInputs(e *catalog.Entry) error {
 	return nil
 }
 
-// failedInQueue returns a table if the leader could not add it to its job, and otherwise nil.
-func (s *Session) failedInQueue(name ast.Name) *catalog.Entry {
-	e, _ := s.Catalog.Find(name) // the statement then looks for it again, and reports the error
-	if !e.IsQueued() || e.Materialized.Failure == "" {
-		return nil
-	}
-	return e
-}
-
-// requeue is RESUME for such a table. It has no state, so it is planned from the present definitions.
-func (s *Session) requeue(old *catalog.Entry) error {
-	e, shares, err := s.analyzed(old)
-	if err != nil {
-		return err
-	}
-	neighbour, dataflow, _ := s.queueOf(e)
-	if !shares || neighbour == nil {
-		return fmt.Errorf("the inputs of materialized table %s are suspended, or are no longer in one job: RESUME them, or drop this table "+
-			"and create it again", e.Path[2])
-	}
-	if err := s.Catalog.PutMaterialized(e, old.Text, queued(e, dataflow)); err != nil {
-		return err
-	}
-	_, err = s.Catalog.Materialized(e.Path)
-	if err == nil {
-		s.config.Notes("materialized table " + e.Path[2] + " is resumed")
-	}
-	return err
-}
-
-// dropFailedInQueue drops a table that has only its entry. Its readers have failed too, and stay so.
-func (s *Session) dropFailedInQueue(e *catalog.Entry) error {
-	err := s.Catalog.DropMaterialized(e)
-	if err == nil {
-		s.config.Notes("materialized table " + e.Path[2] + " is dropped")
-	}
-	return err
-}
-
-// awaitReaders waits for the queue if a name is that of a materialized table, which queued ones may read.
+// awaitReaders waits for the queued tables that may read the materialized table with a name, if there is one.
 func (s *Session) awaitReaders(name ast.Name) error {
 	e, _ := s.Catalog.Find(name) // the statement then looks for it again, and reports the error
 	if e == nil || e.Materialized == nil {
 		return nil
 	}
-	return s.Catalog.AwaitQueue()
+	return s.Catalog.AwaitQueue(e)
 }

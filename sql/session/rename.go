@@ -17,7 +17,7 @@ import (
 
 // renameMaterialized runs RENAME TO or SWAP WITH.
 func (s *Session) renameMaterialized(ctx context.Context, engine Materializer, st *ast.AlterMaterializedTable) error {
-	if err := s.Catalog.AwaitQueue(); err != nil {
+	if err := errors.Join(s.awaitReaders(st.Name), s.awaitReaders(*st.Other)); err != nil {
 		return err
 	}
 	return retryChanges(ctx, func() error {

@@ -146,7 +146,8 @@ type Session struct {
 	checksTypes bool // see checkingTypes
 
 	releaseTurn func()          // see awaitTurn
-	statement   context.Context // of the current or the last statement, for awaitQueued
+	statement   context.Context // of the statement that is being planned, for awaitQueued
+	replaced    *catalog.Entry  // see startInPlaceOf
 
 	pool          *scratch.Pool               // of the supervised statement that is being planned, or nil
 	beginPlanning func() (Supervision, error) // see supervisePlanning

@@ -122,7 +122,7 @@ func (s *Session) show(ctx context.Context, st *ast.Show) error {
 	case "CREATE TABLE", "CREATE VIEW", "CREATE CATALOG", "CREATE DATABASE":
 		return s.showCreate(st)
 	case "CREATE MATERIALIZED TABLE":
-		e, _, err := s.findMaterialized(*st.Name)
+		e, err := s.findDefined(*st.Name)
 		if err != nil {
 			return err
 		}

@@ -109,6 +109,7 @@ func (s *Session) DescribeSupervised(ctx context.Context, p parser.Parsed,
 	parameterType func(*ast.Parameter, types.Type) types.Type) (fields []types.Field, err error) {
 	err = s.supervise(ctx, p, func(ctx context.Context) (err error) {
 		defer s.planWithin(ctx)()
+		s.statement = ctx
 		fields, err = s.Describe(p.Statement, parameterType)
 		return err
 	})

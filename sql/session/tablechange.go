@@ -62,6 +62,11 @@ func (s *Session) changeTables(statement context.Context, engine Materializer, c
 	if err := statement.Err(); err != nil {
 		return "", err
 	}
+	if s.replaced != nil {
+		stored := map[string]*catalog.Entry{s.replaced.Name(): s.replaced}
+		maps.Copy(stored, c.Stored)
+		c.Stored = stored
+	}
 	if c.Job != nil && s.changesParallelism(c.Job.Settings) {
 		parallelism := s.Settings[jobconfig.Parallelism]
 		c.Rescales, c.Job.Settings[jobconfig.Parallelism] = true, parallelism

@@ -56,6 +56,9 @@ func (s *Session) waitForLSN(ctx context.Context, st *ast.WaitForLSN) error {
 	if err != nil || timeout <= 0 {
 		return ast.Errorf(st, "TIMEOUT takes a positive duration, such as '5 s'")
 	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	s.statement = limited
 	e, _, err := s.findMaterialized(st.Table)
 	if err != nil {
 		return err
@@ -64,8 +67,6 @@ func (s *Session) waitForLSN(ctx context.Context, st *ast.WaitForLSN) error {
 	if !ok {
 		return ast.Errorf(st, "WAIT FOR LSN needs a SQL session on a cluster")
 	}
-	limited, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	visible, err := engine.AwaitLSN(limited, e.Name(), e.Materialized.ID, lsn)
 	switch {
 	case err == nil:

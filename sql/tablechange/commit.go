@@ -78,10 +78,16 @@ func (c *Change) Commit(all Entries, o Outcome) (texts map[string]string, unused
 			texts[e.Key()] = ""
 		}
 		for _, job := range e.Materialized.Held() {
-			for _, stored := range e.Materialized.StoredNames(name) {
-				if !held[job] {
-					unused = append(unused, Job{stored, job})
-				}
+			if held[job] {
+				continue
+			}
+			names := e.Materialized.StoredNames(name)
+			if c.Was != nil && c.Was.Member(name) != nil && c.Was.Member(name).Detached { // it may have had no rows since its creation
+				first := c.Was.Members[0].Name
+				names = slices.Concat(names, all.Stored[first].Materialized.StoredNames(first))
+			}
+			for _, stored := range names {
+				unused = append(unused, Job{stored, job})
 			}
 		}
 	}

@@ -138,16 +138,18 @@ func (a *owners) PutObject(ctx context.Context, c web.ObjectChange) error {
 // checkQueued requires the rights that a queued table will need to join its job, and returns the owner of that job's tables.
 func (a *owners) checkQueued(ctx context.Context, x *ownerIndex, u security.User, c web.ObjectChange) (owner string, _ error) {
 	dataflow := sql.Define(c.Key, c.Text).Dataflow
-	i := slices.IndexFunc(x.all, func(o *ownedObject) bool {
-		return strings.Contains(o.text, dataflow) && o.definition().Dataflow == dataflow && !o.definition().Queued
+	members := slices.DeleteFunc(slices.Clone(x.all), func(o *ownedObject) bool {
+		return !strings.Contains(o.text, dataflow) || o.definition().Dataflow != dataflow || o.definition().Queued
 	})
-	if i < 0 {
+	if len(members) == 0 {
 		return "", web.Conflictf("the job that %s should join has no tables", nameOf(c.Key))
 	}
-	if err := a.access.require(ctx, "queue "+nameOf(c.Key), alterOf(x.all[i].name), ""); err != nil {
-		return "", err
+	for _, o := range members {
+		if err := a.access.require(ctx, "queue "+nameOf(c.Key), alterOf(o.name), ""); err != nil {
+			return "", err
+		}
 	}
-	return x.all[i].Owner, a.checkInputs(x, u, x.all[i].Owner, a.newInputs(x, c.Key, c.Text))
+	return members[0].Owner, a.checkInputs(x, u, members[0].Owner, a.newInputs(x, c.Key, c.Text))
 }
 
 // checkRename requires that the user may alter and drop an object, and that the new name has the same access rules. It is called before the

@@ -36,8 +36,8 @@ func (a *stored) Verify(ctx context.Context, target string, progress func(done, 
 		err = nil // the job that fills the table again has no checkpoint
 	}
 	if errors.Is(err, checkpoint.ErrNotFound) {
-		return web.Verification{}, web.NotFoundf("%.256s is not a materialized table, and the store has no checkpoint or savepoint of "+
-			"that name: node checkpoints lists the jobs that have some", target)
+		return web.Verification{}, web.NotFoundf("%.256s is no materialized table with a job, and the store has no checkpoint or "+
+			"savepoint of that name: node checkpoints lists the jobs that have some", target)
 	} else if err != nil {
 		return web.Verification{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -123,16 +124,15 @@ func (q *tableQueue) batches(objects map[string]string, now time.Time) map[batch
 	return batches
 }
 
-// startBatch makes one attempt. It stores the failures that are final, also after a panic.
+// startBatch makes one attempt. If that was the last, it stores the failures, also after a panic.
 func (a *Cluster) startBatch(id batchID, b batch) {
 	var failed map[string]error
 	err := errors.New("it has panicked")
 	defer func() {
-		if !a.queue.givesUp(id, err) || a.Ctx.Err() != nil {
-			err = nil
-		} else {
-			a.queue.failing.Delete(id) // a table that is queued next has all attempts
+		if !a.queue.givesUp(id, cmp.Or(err, errors.Join(slices.Collect(maps.Values(failed))...))) || a.Ctx.Err() != nil {
+			return
 		}
+		a.queue.failing.Delete(id) // a table that is queued next has all attempts
 		for _, e := range b {
 			if cause := cmp.Or(failed[e.table.Name()], err); cause != nil {
 				a.failQueued(e.keptEntry, cause)
