@@ -60,20 +60,28 @@ func TestSeriesOfCreatesSharesAChange(t *testing.T) {
 		// None of these needs the job.
 		s.expect("CREATE VIEW v AS TABLE z1; ALTER VIEW v RENAME TO w; DROP MATERIALIZED TABLE IF EXISTS nothing", "")
 		s.expect("DESCRIBE z1", "~n|")
-		s.expect("SHOW MATERIALIZED TABLES LIKE 'z1'", "z1|FILLING|||||it is queued, and about to join its job")
 		s.expect("CREATE MATERIALIZED TABLE z1 AS TABLE bag", "!already exists")
 		r.cli(0, "about to join its job", "why", "z1")
 		if r.changes() != before {
 			t.Fatal("a statement has not left the queue alone")
 		}
-		awaitState(s, "z1", "RUNNING") // nobody has asked for its rows
+		wait.Until(t, "the leader starts them unasked", func() bool { return r.changes() > before })
+		awaitState(s, "z1", "RUNNING")
 		if r.changes() != before+1 || runningJobs(s) != 1 || jobOfTable(s, "z1") != jobOfTable(s, "bag") {
 			t.Errorf("nine tables took %d changes: %s", r.changes()-before, s.run("SHOW MATERIALIZED TABLES"))
 		}
 		r.advances("TABLE w")
 
 		began := time.Now()
-		wait.Until(t, "the series is over", func() bool { return time.Since(began) > 30*time.Second })
+		queue(s, "polled", "TABLE m1")
+		s.expect("SHOW MATERIALIZED TABLES LIKE 'polled'", "polled|FILLING|||||it is queued, and about to join its job")
+		wait.Until(t, "it has started", func() bool { return r.changes() > before+1 })
+		if time.Since(began) >= 500*time.Millisecond {
+			t.Errorf("a table whose state was asked for has stayed in the queue for %v", time.Since(began))
+		}
+
+		began = time.Now()
+		wait.Until(t, "the series is over", func() bool { return time.Since(began) > 31*time.Second })
 		s.notices = ""
 		s.expect("CREATE MATERIALIZED TABLE lone AS TABLE bag", "")
 		if !strings.Contains(s.notices, "refreshes it") {

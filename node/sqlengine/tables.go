@@ -229,6 +229,11 @@ func (c *Cluster) TableStatus(ctx context.Context, table, id string) (sql.TableS
 	}
 }
 
+// HurryQueue has the leader add a queued table to its job now. It does not wait for that.
+func (c *Cluster) HurryQueue(ctx context.Context, table, id string) {
+	_, _ = c.read(ctx, web.TableQuery{Table: table, ID: id}, func([]byte) error { return nil }) // the leader does it soon anyway
+}
+
 func (c *Cluster) statusOf(ctx context.Context, at web.TableCheckpoint) sql.TableStatus {
 	if at.Next != nil {
 		t := c.statusOf(ctx, *at.Next)

@@ -2,6 +2,7 @@ package session
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"time"
@@ -24,6 +25,11 @@ const (
 
 // QueuedStatus is that of a queued table.
 var QueuedStatus = TableStatus{Running: true, Filling: "it is queued, and about to join its job"}
+
+// queueHurrier is a Materializer that can have a queued table added to its job now, without waiting for that.
+type queueHurrier interface {
+	HurryQueue(ctx context.Context, table, id string)
+}
 
 // errQueued ends the start of a table that was queued instead.
 var errQueued = errors.New("the table is queued")

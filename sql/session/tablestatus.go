@@ -58,10 +58,15 @@ func (t TableStatus) State(m *catalog.Materialized) string {
 func (s *Session) showMaterialized(ctx context.Context, st *ast.Show, names [][]string) error {
 	c, d := s.listedPlace(st)
 	var rows [][]string
+	hurried := map[string]bool{} // by dataflow
 	for _, name := range names {
 		path := []string{c, d, name[0]}
 		if e, _ := s.Catalog.Entry(path); e.IsQueued() { // Materialized reports the error
 			m := e.Materialized
+			if engine, ok := s.config.Engine.(queueHurrier); ok && m.Failure == "" && !hurried[m.Queued] { // clients poll to wait for a table
+				engine.HurryQueue(ctx, e.Name(), m.ID)
+				hurried[m.Queued] = true
+			}
 			rows = append(rows, append(name, QueuedStatus.State(m), null, null, null, null, cmp.Or(m.Failure, QueuedStatus.Filling)))
 			continue
 		}

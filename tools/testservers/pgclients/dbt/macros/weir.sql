@@ -58,7 +58,7 @@
     {% set columns = index.columns | join(', ') %}
     {% do run_query('CREATE INDEX IF NOT EXISTS dbt_' ~ local_md5(this ~ columns) ~ ' ON ' ~ this ~ ' (' ~ columns ~ ')') %}
   {% endfor %}
-  {% do weir_await_rows() %}
+  {% if var('weir_fill_seconds', 1) != 0 %}{% do weir_await_rows() %}{% endif %}
 {% endmacro %}
 
 {# Without CASCADE, Weir refuses to drop a table that has readers, and names them. #}
