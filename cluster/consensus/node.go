@@ -272,7 +272,11 @@ func (n *Node) Propose(ctx context.Context, command []byte) (any, error) {
 	var f raft.ApplyFuture
 	err := n.await(ctx, func() error {
 		f = n.raft.Apply(command, 0)
-		return f.Error()
+		err := n.outcome(f)
+		if errors.Is(err, raft.ErrRaftShutdown) && f.Index() > 0 { // it is in the log, so others may apply it
+			return raft.ErrLeadershipLost
+		}
+		return err
 	})
 	if err != nil {
 		return nil, err

@@ -303,6 +303,31 @@ func TestCloseAnswersWaitingEntries(t *testing.T) {
 	}
 }
 
+// A proposal that is in the log at Close has been applied, or may be.
+func TestCloseAnswersWaitingProposals(t *testing.T) {
+	t.Parallel()
+	s := start(t, config(t, "a", 1))
+	s.await(t, "leadership", anyLeader)
+	const proposals = 20
+	ctx, answers := patient(t), make(chan error, proposals)
+	s.sm.mu.Lock()
+	for range proposals {
+		before := s.raft.AppliedIndex()
+		go func() { _, err := s.Propose(ctx, []byte("waits")); answers <- err }()
+		wait.Until(t, "the entry is committed", func() bool { return s.raft.AppliedIndex() != before })
+	}
+	down := s.raft.Shutdown()
+	s.sm.mu.Unlock()
+	if err := errors.Join(down.Error(), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for range proposals {
+		if err := <-answers; ctx.Err() != nil || err != nil && !errors.Is(err, ErrUncertain) {
+			t.Fatalf("a proposal has ended with %v", err)
+		}
+	}
+}
+
 func three(t *testing.T, changes ...func(*Config)) []*server {
 	var all []*server
 	for _, id := range []string{"a", "b", "c"} {
