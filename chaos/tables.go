@@ -74,7 +74,8 @@ func (l *tableLoad) prepare(ctx context.Context) error {
 }
 
 func (t *tableModel) create() string {
-	return fmt.Sprintf("CREATE MATERIALIZED TABLE %s AS SELECT k %% %d AS g, SUM(k * n) AS total FROM base GROUP BY k %% %[2]d", t.name, t.modulus)
+	return fmt.Sprintf("CREATE MATERIALIZED TABLE %s AS SELECT k %% %d AS g, SUM(k * n) AS total FROM base GROUP BY k %% %[2]d",
+		t.name, t.modulus)
 }
 
 func (l *tableLoad) addFile() error {

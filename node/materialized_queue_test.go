@@ -316,7 +316,7 @@ func TestQueuedTablesCopyTheirSources(t *testing.T) {
 	a := attachShop(t, shopSchema+"; CREATE TABLE extra (id int PRIMARY KEY); INSERT INTO extra VALUES (1)")
 	a.create("ids", "SELECT id FROM shop.public.orders", "")
 	growJob(a.s, "ids")
-	queue(a.s, "totals", "SELECT name, sum(cents) AS cents FROM shop.public.orders o JOIN shop.public.customers c ON c.id = customer GROUP BY 1")
+	queue(a.s, "totals", "SELECT name, sum(cents) AS cents FROM shop.public.orders JOIN shop.public.customers c ON c.id = customer GROUP BY 1")
 	a.exec("UPDATE orders SET cents = 11 WHERE id = 1; INSERT INTO extra VALUES (2)")
 	queue(a.s, "total", "SELECT sum(cents) + (SELECT count(*) FROM shop.public.extra) AS n FROM totals")
 	a.s.await("TABLE total", "63")

@@ -139,7 +139,8 @@ func (c exprCheck) operation(o *ast.Operation) (t *contract.SourceType) {
 	case o.Name == "OF CITEXT":
 		t = c.ofCitext(o)
 	case o.Name == "BUILT IN":
-		if t = c.typeOf(o.Args[0]); isCitext(t) {
+		t = c.typeOf(o.Args[0])
+		if isCitext(t) {
 			return nil
 		}
 	case o.Name == "SLICE":

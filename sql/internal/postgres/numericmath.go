@@ -53,7 +53,8 @@ func (b *binder) numericFunction(name string, args []value) value {
 	v := loose(b.call(fmt.Sprint("numeric ", function, vague), text, func(a []types.Value) (types.Value, error) {
 		x := make([]numeric, len(a))
 		for i := range x {
-			if x[i] = numericOf(a[i]); vague[i] {
+			x[i] = numericOf(a[i])
+			if vague[i] {
 				x[i] = x[i].trimmed()
 			}
 		}

@@ -138,7 +138,8 @@ func (q *queue) sharesPages(keys []sortedKey) bool {
 			if e.Key > q.key(keys[from+n].place) {
 				break
 			}
-			if between++; between > maxBetween*n {
+			between++
+			if between > maxBetween*n {
 				scattered++
 				break
 			}

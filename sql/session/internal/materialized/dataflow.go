@@ -84,7 +84,7 @@ func (d *Dataflow) Sink(name, alias string, columns []types.Field, sink Sink) Si
 
 // Assume registers a table that no part writes, so that one of its readers can be planned alone. The job then cannot run.
 func (d *Dataflow) Assume(alias string, columns []types.Field, key []int) {
-	d.stored[alias] = &stored{fullName: alias, displayName: shortName(alias), columns: columns, key: key, node: &jobgraph.Node{}, assumed: true}
+	d.stored[alias] = &stored{displayName: shortName(alias), columns: columns, key: key, node: &jobgraph.Node{}, assumed: true}
 }
 
 // EndPart makes the tables that the current part has written available to later ones.
