@@ -106,7 +106,14 @@ func (s *Session) tryQueue(e *catalog.Entry) bool {
 	planner, m := s.quietSession(), queued(e, dataflow)
 	planner.config.Unused = func(text string) { warnings = append(warnings, text) }
 	m.Settings = planner.memberSettings(m.Settings, neighbour.Materialized.Settings)
-	if planner.planAlone(e.With(m)) != nil || s.Catalog.PutMaterialized(e, "", m) != nil {
+	if planner.planAlone(e.With(m)) != nil {
+		return false
+	}
+	if s.Catalog.PutMaterialized(e, "", m) != nil {
+		// The queued tables go first, or this one could take their room in the catalog. They need the turn for that.
+		if s.releaseTurn == nil {
+			_ = s.Catalog.AwaitQueue(neighbour) // this table does not depend on them
+		}
 		return false
 	}
 	for _, text := range warnings {

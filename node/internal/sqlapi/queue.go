@@ -216,7 +216,7 @@ func (a *Cluster) checkQueueRoom(ctx context.Context, e *catalog.Entry) error {
 	if a.Storage.Keys != nil { // base64
 		size += size / 3
 	}
-	if size > leader.MaxWrites {
+	if size > leader.MaxWrites*9/10 { // the entry of a large query gains more, and other statements may take room meanwhile
 		return web.Invalidf("the job of %s has too many tables to queue another", e.Path[2])
 	}
 	return nil
