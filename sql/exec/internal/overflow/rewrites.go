@@ -2,7 +2,7 @@ package overflow
 
 import "strings"
 
-// The unit of these costs is what a checkpoint spends on one integer of a key that it copies and writes whole.
+// These costs are relative to that of one integer in an unpaged key, which a checkpoint copies and encodes.
 const (
 	// changeCost is that of one change of a tree.
 	changeCost = 32
