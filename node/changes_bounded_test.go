@@ -29,6 +29,18 @@ func TestScheduledTableSurvivesKills(t *testing.T) {
 	})
 }
 
+// The table is due only in an hour, so the statement must have refreshed it.
+func TestRefreshSurvivesKills(t *testing.T) {
+	eachKill(t, 4, func(r *changeRig, kill func(func(string))) {
+		served := pgConnect(r.t, r.ports[1], "")
+		served.expect(fmt.Sprintf(`CREATE TABLE sales (g STRING, n INT) WITH ('connector' = 'filesystem', 'path' = '%s', 'format' = 'csv');
+			CREATE MATERIALIZED TABLE total REFRESH_MODE = FULL AS SELECT COUNT(*) AS n FROM sales`, r.feed), "")
+		r.addRow()
+		kill(func(string) { served.run("ALTER MATERIALIZED TABLE total REFRESH") })
+		r.session().await("TABLE total", "2")
+	})
+}
+
 // The continuous job of a table runs again if a bounded query fails or is cancelled, and the latter leaves no checkpoints.
 func TestBoundedQueryIsUndone(t *testing.T) { bubble.Test(t, testBoundedQueryIsUndone) }
 
@@ -85,10 +97,22 @@ func TestSlotIsDroppedWithoutTheClient(t *testing.T) {
 
 func TestPlanningOfJobsIsWithinTheBudget(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		s := newChangeRig(t, 1, "weir.query.memory.size=20mb").session()
+		r := newChangeRig(t, 1, "weir.query.memory.size=20mb")
+		s := r.session()
 		const query = " SELECT * FROM (VALUES (REPEAT('x', 50000000), 1)) v (g, n)"
 		for _, statement := range []string{"INSERT INTO feed", "CREATE VIEW v AS", "CREATE MATERIALIZED TABLE m AS"} {
 			s.expect(statement+query, "!weir.query.memory.size")
+		}
+		// The command plans these without a budget, and the leader plans them again.
+		constants := strings.Repeat("REPEAT('x', 60000) || g, ", 500)
+		for _, query := range []string{query, " SELECT COALESCE(" + constants + "g), n FROM feed"} {
+			r.cli(1, "weir.query.memory.size", "sql", "-e", "CREATE MATERIALIZED TABLE m AS"+query)
+			r.cli(1, "weir.query.memory.size", "sql", "-e", "CREATE TEMPORARY TABLE o (g STRING, n INT) WITH ('connector' = 'blackhole'); "+
+				"INSERT INTO o"+query)
+		}
+		r.createBag()
+		if got := r.last().p.Engine.Queries.Totals(); got.Memory != 0 {
+			t.Errorf("the totals are %+v", got)
 		}
 	})
 }

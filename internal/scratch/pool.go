@@ -39,9 +39,10 @@ type Pool struct {
 	onDisk  atomic.Int64
 
 	// Only a pool from Share has these.
-	parent  *Pool
-	watch   func(unallocated int64) error
-	buffers atomic.Int64 // the part of used that holders have
+	parent   *Pool
+	watch    func(unallocated int64) error
+	buffers  atomic.Int64 // the part of used that holders have
+	released atomic.Bool  // see ReleaseBuffers
 }
 
 // NewPool returns a pool with a budget in bytes. It creates dir when it first spills; "" is the system's temporary directory.

@@ -36,6 +36,9 @@ func (p *Pool) Check() error {
 func (p *Pool) Holder() func(bytes int64) error {
 	var largest int64
 	return func(bytes int64) error {
+		if p.released.Load() { // nothing would return the memory
+			return p.watch(0)
+		}
 		more := max(bytes-largest, 0)
 		p.addUsed(more)
 		if err := p.watch(more); err != nil {
@@ -49,7 +52,10 @@ func (p *Pool) Holder() func(bytes int64) error {
 }
 
 // ReleaseBuffers returns the memory of all holders, when their query has ended.
-func (p *Pool) ReleaseBuffers() { p.addUsed(-p.buffers.Swap(0)) }
+func (p *Pool) ReleaseBuffers() {
+	p.released.Store(true)
+	p.addUsed(-p.buffers.Swap(0))
+}
 
 func (p *Pool) addUsed(bytes int64) {
 	for ; p != nil; p = p.parent {

@@ -3,13 +3,14 @@
 package registry
 
 import (
+	"github.com/weirstream/weir/internal/scratch"
 	_ "github.com/weirstream/weir/jars/tablebridge" // plans the SQL in the jobs of jars
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/stream"
 )
 
-func replay(name, script, parts string, names map[string]string) (*stream.Job, error) {
-	return session.ReplayParts(nil, name, script, parts, names)
+func replay(pool *scratch.Pool, name, script, parts string, names map[string]string) (*stream.Job, error) {
+	return session.ReplayParts(nil, pool, name, script, parts, names)
 }
 
 // These choose the plan of an earlier release.

@@ -20,6 +20,8 @@ type Job struct {
 
 	// unlisted are further parameters, which have a value only if one is given. Nodes of earlier releases can run the job without them.
 	unlisted []string
+	// planner is set for the built-in SQL job.
+	planner PartsPlanner
 }
 
 // Param describes a parameter of a job.

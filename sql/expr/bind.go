@@ -119,7 +119,7 @@ func (b *binder) fold(e Expr) Expr {
 			return e
 		}
 	}
-	v, err := evaluateWithin(foldingBudget(c), e, b.scope.env())
+	v, err := b.scope.env().Constants.fold(foldingBudget(c), c, b.scope.env())
 	if err != nil { // it is left for the rows, if there are any
 		return e
 	}
@@ -135,10 +135,11 @@ func Evaluate(e Expr, env *Env) (v types.Value, err error) {
 
 // EvaluateCall is Evaluate for a call that may also be left for the rows. With Env.SmallConstants a large result is an error.
 func EvaluateCall(c *Call, env *Env) (types.Value, error) {
-	if env != nil && env.SmallConstants {
-		return evaluateWithin(foldingBudget(c), c, env)
+	env = cmp.Or(env, noEnv)
+	if env.SmallConstants {
+		return env.Constants.fold(foldingBudget(c), c, env)
 	}
-	return Evaluate(c, env)
+	return env.Constants.fold(env.Constants.largeBudget(), c, env)
 }
 
 func evaluateWithin(budget *Budget, e Expr, env *Env) (v types.Value, err error) {

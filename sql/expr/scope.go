@@ -38,6 +38,8 @@ type Name struct {
 type Env struct {
 	// SmallConstants leaves large values to the operators, where the budget of a node's query counts them.
 	SmallConstants bool
+	// Constants counts what is computed while expressions are bound.
+	Constants *Constants
 	// Zone is the session's; nil is UTC.
 	Zone *time.Location
 	// Now is the clock. Without it, it is 1970.

@@ -79,7 +79,13 @@ func (s *Session) addCopies(flow *materialized.Dataflow, parts []Part, script st
 
 // planDataflow returns the job of the members that are not detached. It reports the warnings of the subject.
 func (s *Session) planDataflow(d *dataflow) (job Job, err error) {
+	err = s.planTablesJob(func() (err error) { job, err = s.planMembers(d); return err })
+	return job, err
+}
+
+func (s *Session) planMembers(d *dataflow) (job Job, err error) {
 	planner := s.quietSession()
+	planner.pool = s.pool
 	if _, err := planner.Catalog.Freeze(); err != nil { // the session ends with this call
 		return Job{}, err
 	}

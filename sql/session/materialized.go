@@ -244,11 +244,15 @@ func (s *Session) refreshJob(e *catalog.Entry, checkpoint string) (job Job, err 
 		set[jobconfig.RestorePath] = checkpoint
 	}
 	if e.Materialized.Full { // the leader plans its next jobs, without the client's temporary tables and functions
+		statement := s.statement
 		s = New(s.config)
+		s.statement = statement
 	}
 	s.refreshes = true
 	err = s.Catalog.PlanRefresh(e, func(i *ast.Insert) error {
-		return s.withSettings(set, func() (err error) { job, err = s.inserts(e.Text, []*ast.Insert{i}); return err })
+		return s.withSettings(set, func() error {
+			return s.planTablesJob(func() (err error) { job, err = s.inserts(e.Text, []*ast.Insert{i}); return err })
+		})
 	})
 	if err == nil {
 		err = s.refuseJars(job, "a materialized table")
@@ -274,54 +278,9 @@ func (s *Session) recompute(ctx context.Context, engine Materializer, old *catal
 	e, _, err := s.analyzed(old)
 	if err != nil {
 		return err
-	} else if e.Materialized.Full {
-		return s.runRefresh(ctx, engine, e, job)
 	}
 	_, err = s.changeTables(ctx, engine, recomputation(old, e, &job))
 	return err
-}
-
-// runRefresh computes a scheduled table again. That is an ordinary job and no change: it replaces no job that runs, and it must
-// not keep statements from the table, or wait for the end of a rolling upgrade.
-func (s *Session) runRefresh(statement context.Context, engine Materializer, e *catalog.Entry, job Job) error {
-	ctx, cancel := uninterrupted(statement)
-	defer cancel()
-	m := *e.Materialized
-	m.Refreshed = time.Now()
-	x, err := s.config.Engine.Start(ctx, job)
-	if err != nil {
-		return err
-	}
-	t := TableJob{e.Name(), x.ID()}
-	if m.External { // a statement that has claimed the table since it was read may have missed this job
-		err = s.Catalog.MayAlter(e.Path, e.Text)
-	}
-	if err == nil {
-		m.Previous, err = nil, x.Wait(statement)
-	}
-	if err == nil {
-		m.Jobs = []string{t.Job}
-		err = s.Catalog.PutMaterialized(e, e.Text, m)
-	}
-	if err != nil {
-		if left := engine.SuspendTable(ctx, t); left != nil {
-			return fmt.Errorf("%w; cancel job %s, which was started for the table: %w", err, t.Job, left)
-		}
-		s.deleteCheckpoints(ctx, engine, t.Table, []string{t.Job})
-		return err
-	}
-	unused := slices.DeleteFunc(slices.Clone(e.Materialized.Held()), func(job string) bool { return slices.Contains(m.Held(), job) })
-	s.deleteCheckpoints(ctx, engine, t.Table, unused)
-	return nil
-}
-
-// deleteCheckpoints frees the space of jobs that no table refers to. A failure only wastes that space.
-func (s *Session) deleteCheckpoints(ctx context.Context, engine Materializer, table string, jobs []string) {
-	for _, job := range jobs {
-		if err := engine.DeleteTable(ctx, TableJob{table, job}); err != nil {
-			s.warn(fmt.Sprintf("the checkpoints of job %s remain in the store: %v", job, err))
-		}
-	}
 }
 
 // findMaterialized finds a materialized table, and its job.

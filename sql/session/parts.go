@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/session/internal/materialized"
@@ -63,9 +64,9 @@ func decodeParts(text string) (parts []Part, _ error) {
 }
 
 // ReplayParts builds the graph of a submitted job by planning its script again. partsJSON has the encoded Job.Parts, if there are any.
-// Each part is planned in a session of its own.
-func ReplayParts(tables TableReader, name, script, partsJSON string, names map[string]string) (*stream.Job, error) {
-	cfg := Config{Names: names, AllowSecret: writtenIn(script), tables: tables}
+// Each part is planned in a session of its own. pool is a share of the node's budget for that, or nil.
+func ReplayParts(tables TableReader, pool *scratch.Pool, name, script, partsJSON string, names map[string]string) (*stream.Job, error) {
+	cfg := Config{Names: names, AllowSecret: writtenIn(script), tables: tables, pool: pool}
 	if partsJSON == "" && !hasReleasedParts(script) {
 		return replayScript(name, script, cfg, TablesRead(script))
 	}

@@ -432,7 +432,7 @@ func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 
 // ReplayWith is Replay for the node that runs the job, which reads materialized tables through tables.
 func ReplayWith(tables TableReader, name, script string, names map[string]string) (*stream.Job, error) {
-	return ReplayParts(tables, name, script, "", names)
+	return ReplayParts(tables, nil, name, script, "", names)
 }
 
 // replayScript completes cfg. readable are the materialized tables that the job may read.
@@ -456,7 +456,7 @@ func replaySession(name string, cfg Config, readable []string, c *capture) *Sess
 	settings[keyLegacyPlan], settings[jobconfig.RoundedSums], settings[jobconfig.RecomputeRetractions] = "true", "true", "true"
 	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), c, settings
 	s := New(cfg)
-	s.refreshes, s.readable = true, readable
+	s.refreshes, s.readable, s.pool = true, readable, cfg.pool
 	return s
 }
 

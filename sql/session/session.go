@@ -118,11 +118,12 @@ type Config struct {
 	// Jars makes what runs the connectors and catalogs of a session's jars. If it is nil, jars serve only functions.
 	Jars func(JarEnv) Jars
 	// Supervise is called before a statement with a query is planned, and may wait. It is nil outside a node.
-	Supervise func(ctx context.Context, text string, subscription bool) (Supervision, error)
+	Supervise func(ctx context.Context, text string, work Work) (Supervision, error)
 	// Settings to begin with.
 	Settings Settings
 
-	tables TableReader // see ReplayWith
+	tables TableReader   // see ReplayWith
+	pool   *scratch.Pool // see ReplayParts
 }
 
 // Session runs statements.
@@ -205,7 +206,7 @@ func (s *Session) planning() (plan.Settings, error) {
 	} else if err == nil {
 		set.StoredTypes, err = s.Settings.storedTypes()
 	}
-	set.Pool = s.pool
+	set.Pool, set.SmallConstants = s.pool, s.pool != nil && !s.refreshes
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
 	return set, err
 }

@@ -14,6 +14,7 @@ import (
 
 // This file puts statements under the node's budget for queries, through Config.Supervise. A query, an EXPLAIN or a SUBSCRIBE is
 // supervised from start to end. For an INSERT, for DDL with a query and for the columns of a view, only the planning is supervised.
+// So is that of the jobs of materialized tables.
 
 // Supervision is the control of a node over one query, from before it is planned until its last row.
 type Supervision interface {
@@ -24,6 +25,17 @@ type Supervision interface {
 	// End takes the outcome of the query, and returns the error for the client.
 	End(err error) error
 }
+
+// Work says what a supervised statement does.
+type Work uint8
+
+// The kinds of Work.
+const (
+	Querying Work = iota
+	Subscribing
+	// PlanningJob is for the job of materialized tables. It does not wait for queries, because other tables may depend on it.
+	PlanningJob
+)
 
 // Interruptible is a results.Output whose Rows may wait for a client.
 type Interruptible interface {
@@ -50,7 +62,11 @@ func (s *Session) supervise(ctx context.Context, p parser.Parsed, run func(conte
 		defer s.supervisePlanning(ctx, p.Statement)()
 		return run(ctx)
 	}
-	q, err := s.config.Supervise(ctx, p.Text, subscribes)
+	work := Querying
+	if subscribes {
+		work = Subscribing
+	}
+	q, err := s.config.Supervise(ctx, p.Text, work)
 	if err != nil {
 		return err
 	}
@@ -79,17 +95,30 @@ func (s *Session) supervisePlanning(ctx context.Context, st ast.Statement) (done
 		}
 	}
 	if words != "" {
-		s.beginPlanning = func() (Supervision, error) { return s.config.Supervise(ctx, words, false) }
+		s.beginPlanning = func() (Supervision, error) { return s.config.Supervise(ctx, words, Querying) }
 	}
 	return func() { s.beginPlanning = nil }
 }
 
 // withinBudget calls a part of the planner, within the node's budget for queries if supervisePlanning has asked for that.
-func (s *Session) withinBudget(planner func() error) (err error) {
-	if s.beginPlanning == nil || s.pool != nil {
+func (s *Session) withinBudget(planner func() error) error {
+	return s.planUnder(s.beginPlanning, planner)
+}
+
+// planTablesJob is withinBudget for the job of materialized tables, whether a statement or the leader asks for it.
+func (s *Session) planTablesJob(planner func() error) error {
+	if s.config.Supervise == nil {
 		return planner()
 	}
-	q, err := s.beginPlanning()
+	return s.planUnder(func() (Supervision, error) { return s.config.Supervise(s.statement, "PLAN", PlanningJob) }, planner)
+}
+
+// planUnder calls planner under the Supervision that begin returns, unless begin is nil or the session has one already.
+func (s *Session) planUnder(begin func() (Supervision, error), planner func() error) (err error) {
+	if begin == nil || s.pool != nil {
+		return planner()
+	}
+	q, err := begin()
 	if err != nil {
 		return err
 	}
@@ -119,7 +148,7 @@ func (s *Session) DescribeSupervised(ctx context.Context, p parser.Parsed,
 // TablesSupervised is like Tables, and plans each view within the node's budget for queries. A view that exceeds it has no columns.
 func (s *Session) TablesSupervised(ctx context.Context) (databases []string, tables []TableInfo, err error) {
 	if s.config.Supervise != nil {
-		s.beginPlanning = func() (Supervision, error) { return s.config.Supervise(ctx, "", false) }
+		s.beginPlanning = func() (Supervision, error) { return s.config.Supervise(ctx, "", Querying) }
 		defer func() { s.beginPlanning = nil }()
 	}
 	return s.Tables()

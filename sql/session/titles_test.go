@@ -22,7 +22,7 @@ func TestOperatorsHaveTheUsersNames(t *testing.T) {
 		"SELECT COUNT(*) FROM TUMBLE(TABLE fact, DESCRIPTOR(ts), INTERVAL '1' HOUR) " +
 			"GROUP BY window_start, window_end, s": "aggregate windows by s",
 	} {
-		job, err := session.ReplayParts(nil, "j", joinTables+"INSERT INTO o "+query, "", nil)
+		job, err := session.ReplayParts(nil, nil, "j", joinTables+"INSERT INTO o "+query, "", nil)
 		if err != nil {
 			t.Fatal(query, err)
 		}

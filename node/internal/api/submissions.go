@@ -110,7 +110,7 @@ func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, e
 		s.Params = older
 		return a.Graph(ctx, s)
 	}
-	g, err := a.host.PlanOf(code)
+	g, err := a.host.PlanOf(code, submitter(ctx))
 	if err != nil {
 		g, err = a.loadedGraph(code, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -33,11 +34,24 @@ func PlanID() flow.JobID { return flow.JobID("plan-" + cluster.NewIncarnation())
 
 // Graph makes the graph of one of the jobs in this binary.
 func Graph(jobs []registry.Job, c actors.Code) (*jobgraph.JobGraph, error) {
-	g, err := buildGraph(jobs, c)
+	return graphWithin(nil, jobs, c)
+}
+
+func graphWithin(pool *scratch.Pool, jobs []registry.Job, c actors.Code) (*jobgraph.JobGraph, error) {
+	g, err := buildGraph(pool, jobs, c)
 	if err != nil {
 		return nil, err
 	}
 	return jobOf(g, c)
+}
+
+// AcceptedGraph is Graph for a job that the cluster has accepted. A SQL job is planned within the node's budget, before all queries.
+func (h *Host) AcceptedGraph(jobs []registry.Job, c actors.Code) (g *jobgraph.JobGraph, err error) {
+	if c.Job != registry.SQL {
+		return Graph(jobs, c)
+	}
+	err = h.queries.PlanJob(func(pool *scratch.Pool) (err error) { g, err = graphWithin(pool, jobs, c); return err })
+	return g, err
 }
 
 // jobOf chains a graph as c says.
@@ -50,7 +64,7 @@ func jobOf(g *jobgraph.Graph, c actors.Code) (*jobgraph.JobGraph, error) {
 }
 
 // buildGraph makes the graph of one of these jobs.
-func buildGraph(jobs []registry.Job, c actors.Code) (*jobgraph.Graph, error) {
+func buildGraph(pool *scratch.Pool, jobs []registry.Job, c actors.Code) (*jobgraph.Graph, error) {
 	job, err := registry.Named(jobs, c.Job)
 	if err != nil {
 		return nil, err
@@ -63,7 +77,7 @@ func buildGraph(jobs []registry.Job, c actors.Code) (*jobgraph.Graph, error) {
 	if err != nil {
 		return nil, err
 	}
-	made, err := job.Build(params)
+	made, err := registry.BuildWithin(pool, job, params)
 	if err != nil {
 		return nil, fmt.Errorf("job %s: %w", c.Job, err)
 	}
@@ -90,7 +104,7 @@ func (h *Host) AskWiring(id flow.JobID, c actors.Code) ([]byte, error) {
 // of the program.
 func (h *Host) GraphFor(id flow.JobID, c actors.Code, wiring []byte) (*jobgraph.JobGraph, error) {
 	if c.Program == "" {
-		return Graph(h.Jobs, c)
+		return h.AcceptedGraph(h.Jobs, c)
 	}
 	z, err := gzip.NewReader(bytes.NewReader(wiring))
 	if err != nil {
@@ -114,9 +128,13 @@ func (h *Host) GraphFor(id flow.JobID, c actors.Code, wiring []byte) (*jobgraph.
 	return jobOf(g, c)
 }
 
-// PlanOf makes the graph of a job that nobody has started.
-func (h *Host) PlanOf(c actors.Code) (*jobgraph.JobGraph, error) {
-	if c.Program == "" {
+// PlanOf makes the graph of a job that nobody has started. A SQL job is planned as a query of the user, and may fail for the budget.
+func (h *Host) PlanOf(c actors.Code, user string) (g *jobgraph.JobGraph, err error) {
+	switch {
+	case c.Program == "" && c.Job == registry.SQL:
+		err = h.queries.PlanNewJob(h.Ctx, user, func(pool *scratch.Pool) (err error) { g, err = graphWithin(pool, h.Jobs, c); return err })
+		return g, err
+	case c.Program == "":
 		return Graph(h.Jobs, c)
 	}
 	id := PlanID()
@@ -165,7 +183,7 @@ func (h *Host) Committers(ctx context.Context, c actors.Code) (names []string, e
 
 // committersOf asks each sink of a job for its committer. No writer is made, and nothing is recovered or committed.
 func committersOf(jobs []registry.Job, c actors.Code) (names []string, err error) {
-	g, err := buildGraph(jobs, c)
+	g, err := buildGraph(nil, jobs, c)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/node/internal/queries"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -37,6 +38,7 @@ type Host struct {
 	Removing sync.RWMutex
 
 	workers       *Workers
+	queries       *queries.Supervisor
 	encrypts      bool         // programs must be able to encrypt data at rest
 	certificates  settings.TLS // for workers
 	control, data string       // the addresses of this node
@@ -52,8 +54,9 @@ type Host struct {
 type Config struct {
 	Jobs          []registry.Job
 	Storage       *proc.Storage
-	Workers       *Workers // in which the Host registers its worker processes
-	Dir           string   // the data directory
+	Queries       *queries.Supervisor // has the budget for planning SQL jobs
+	Workers       *Workers            // in which the Host registers its worker processes
+	Dir           string              // the data directory
 	Certificates  settings.TLS
 	Control, Data string // addresses
 }
@@ -64,7 +67,7 @@ func New(scope *proc.Scope, c Config) *Host {
 	h := &Host{
 		Scope: scope, Jobs: c.Jobs, Library: library, Copies: programs.NewCopies(library, filepath.Join(c.Dir, ProgramsDir)),
 		workers: c.Workers, encrypts: c.Storage.Keys != nil, certificates: c.Certificates, control: c.Control, data: c.Data,
-		masters: map[flow.JobID]*masterProgram{}, ready: map[string]*readyProgram{},
+		queries: c.Queries, masters: map[flow.JobID]*masterProgram{}, ready: map[string]*readyProgram{},
 	}
 	scope.Closing(h.closeAll)
 	return h

@@ -69,7 +69,7 @@ func jobsOf(jobs []registry.Job) (all []programs.Job) {
 }
 
 // build makes the graph of a job.
-func (p *Program) build(c actors.Code) (*jobgraph.Graph, error) { return buildGraph(p.jobs, c) }
+func (p *Program) build(c actors.Code) (*jobgraph.Graph, error) { return buildGraph(nil, p.jobs, c) }
 
 func (p *Program) wiring(_ context.Context, c actors.Code) (*jobgraph.Wiring, error) {
 	g, err := p.build(c)

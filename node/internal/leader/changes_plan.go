@@ -25,6 +25,8 @@ type ChangePlan struct {
 	FromScratch bool `json:"from-scratch,omitempty"`
 	// Renamed has the present keys of the tables that are renamed, by their new ones.
 	Renamed map[string]string `json:"renamed,omitempty"`
+	// Initial is web.ChangeRequest.Initial. Changes.Begin replaces it by the place of the checkpoint that it has checked.
+	Initial *string `json:"initial,omitempty"`
 	// The other fields are those of web.ChangeRequest.
 	Objects      []web.ChangedObject `json:"objects,omitempty"`
 	Tables       string              `json:"tables,omitempty"`
@@ -127,6 +129,6 @@ func (v *Version) submission(key, from string, p *predecessor) *Submission {
 	return &Submission{
 		Key: key, Job: registry.Job{Name: v.Job}, Program: v.Program, Params: v.Params, Parallelism: v.Parallelism, Restore: from,
 		AllowNonRestored: v.AllowNonRestored, Settings: v.Settings, Owner: v.Owner, Author: v.Author, Files: v.Files,
-		MayRestore: func(*checkpoint.Manifest) error { return nil }, predecessor: p,
+		MayRestore: func(*checkpoint.Manifest) error { return nil }, predecessor: p, accepted: true,
 	}
 }

@@ -71,11 +71,9 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 	if err != nil {
 		return j, none, err
 	}
-	graph, err := l.graphFor(j, code, s.planned)
+	graph, err := l.newGraph(s, j, code)
 	if err != nil {
 		return j, none, err
-	} else if j.Name == registry.SQL && j.Program == "" {
-		s.planned = graph
 	}
 	j.Fingerprint = graph.Fingerprint
 	if j.Options, err = l.newOptions(id, s, code.Name, graph); err != nil {
@@ -116,6 +114,22 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 		}
 	}
 	return j, spec, nil
+}
+
+// newGraph builds the graph of a submission, and keeps that of a SQL job in s.planned.
+func (l *Loader) newGraph(s *Submission, j metadata.Job, code actors.Code) (graph *jobgraph.JobGraph, err error) {
+	if j.Name != registry.SQL || j.Program != "" {
+		return l.graphFor(j, code, nil)
+	}
+	if s.planned == nil && !s.accepted {
+		graph, err = l.host.PlanOf(code, cmp.Or(s.Author, s.Owner))
+	} else {
+		graph, err = l.graphFor(j, code, s.planned)
+	}
+	if err == nil {
+		s.planned = graph
+	}
+	return graph, err
 }
 
 // withFindings returns the options of a new job, with what its submitter should know of the checkpoint that it starts from.

@@ -42,6 +42,7 @@ type Submission struct {
 	MayRestore func(*checkpoint.Manifest) error
 
 	predecessor  *predecessor       // nil for the first version of a job
+	accepted     bool               // an open change starts it, so the budget for queries cannot refuse it
 	refusesDrops bool               // web.ChangeRequest.RefusesDrops
 	planned      *jobgraph.JobGraph // of a SQL job, once it has been planned; that takes long for many tables
 	// trusted is checkpoint.Expect.Trusted, and linkedFrom JobOptions.LinkedFrom.

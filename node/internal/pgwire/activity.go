@@ -182,7 +182,7 @@ func (q *systemQuery) grow(bytes int64) (err error) {
 		return nil
 	}
 	if q.supervision == nil {
-		q.supervision, err = c.config.Supervise(queries.AsSystem(c.supervised(p.ctx, p.statement)), "", false)
+		q.supervision, err = c.config.Supervise(queries.AsSystem(c.supervised(p.ctx, p.statement)), "", session.Querying)
 		if err != nil {
 			return errorf(sqlState(err), "%v", err)
 		}

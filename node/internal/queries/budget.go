@@ -48,7 +48,7 @@ func (s *Supervisor) mustYield(q *Query) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all, total := s.ranked((*Query).memory)
-	return total > s.cfg.Memory && q.memory() >= all[0].bytes
+	return total+s.planned(0) > s.cfg.Memory && q.memory() >= all[0].bytes
 }
 
 // use is the bytes that a query holds.
@@ -74,7 +74,7 @@ func (s *Supervisor) enforce() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.limitDisk()
-	s.trim((*Query).memory, s.cfg.Memory, ErrMemory, memoryAdvice)
+	s.trim((*Query).memory, max(s.cfg.Memory-s.planned(0), 0), ErrMemory, memoryAdvice)
 	s.trim((*Query).disk, s.diskLimit.Load(), ErrDisk, "Narrow the query, free some space in weir.node.data-dir, or raise "+
 		"weir.query.disk.size")
 	s.admit()

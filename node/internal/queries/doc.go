@@ -1,7 +1,8 @@
 // Package queries supervises the queries that a node runs for its clients. Each has an actor under the node's root, and all share
-// one budget of memory and of temporary disk. Look-ups by key or index do not come here.
+// one budget of memory and of temporary disk. The planning of SQL jobs draws on it too. Lookups by key or index do not come here.
 //
-// Reading order: supervisor.go (the list and the queue), query.go (one query), budget.go (who is ended when the budget is exceeded).
+// Reading order: supervisor.go (the list and the queue), query.go (one query), budget.go (who is ended when the budget is exceeded),
+// plans.go (jobs).
 //
 // Batch operators and large values count their memory as they take it, in a share of a scratch.Pool. A query's actor samples the
 // state of all other operators. What neither sees shows in the heap of the process, which working queries check between batches.

@@ -48,10 +48,11 @@ type Supervisor struct {
 	pool      *scratch.Pool
 	diskLimit atomic.Int64 // Config.Disk, or less on a disk that is nearly full
 
-	mu     sync.Mutex // guards all below, and the marked fields of each Query
-	all    []*Query   // in the order of arrival
-	paused bool       // the memory guard is ending queries
-	totals Totals     // only the counters
+	mu     sync.Mutex      // guards all below, and the marked fields of each Query
+	all    []*Query        // in the order of arrival
+	plans  []*scratch.Pool // of the calls of PlanJob
+	paused bool            // the memory guard is ending queries
+	totals Totals          // only the counters
 }
 
 // New returns a Supervisor without queries.
@@ -72,8 +73,8 @@ type Statement struct {
 	Connection int
 	// Subscription says that the statement has no operators, and so need not wait for memory.
 	Subscription bool
-	// System says that it reads the system catalogs. It does not wait, because users need it to find and end other queries.
-	System bool
+	// Urgent says that it does not wait: it plans a job, or reads the system catalogs, which users need to find and end other queries.
+	Urgent bool
 }
 
 // watchEvery is the time between two samples of a query's state, which grows by some tens of megabytes in it at most.
@@ -123,10 +124,10 @@ const (
 // caller holds mu.
 //
 // A new query has hardly any measured memory, so without the estimates a burst of queries would all be admitted at
-// once. Subscriptions and queries of the system catalogs are always admitted.
+// once. Subscriptions and urgent queries are always admitted.
 func (s *Supervisor) admit() {
 	start, now := min(startBytes, s.cfg.Memory/minStarts), time.Now()
-	var used, idle int64
+	used, idle := s.planned(start), int64(0)
 	for _, q := range s.all {
 		switch {
 		case q.waits || q.statement.Subscription:
@@ -140,7 +141,7 @@ func (s *Supervisor) admit() {
 	for _, q := range s.all {
 		switch {
 		case !q.waits:
-		case q.statement.Subscription || q.statement.System:
+		case q.statement.Subscription || q.statement.Urgent:
 			q.admit()
 		case !s.paused && used+start <= s.cfg.Memory:
 			q.admit()
@@ -184,7 +185,7 @@ func (s *Supervisor) Totals() Totals {
 	defer s.mu.Unlock()
 	s.limitDisk()
 	t := s.totals
-	t.MemoryBudget, t.DiskBudget = s.cfg.Memory, s.diskLimit.Load()
+	t.Memory, t.MemoryBudget, t.DiskBudget = s.planned(0), s.cfg.Memory, s.diskLimit.Load()
 	for _, q := range s.all {
 		t.Memory, t.Disk = t.Memory+q.memory(), t.Disk+q.disk()
 		if q.waits {

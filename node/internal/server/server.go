@@ -165,7 +165,7 @@ func (s *Server) openEngine(jobs []registry.Job) (err error) {
 	}
 	s.Admission.Mark()
 	env := &actors.Env{
-		Graph: func(c actors.Code) (*jobgraph.JobGraph, error) { return host.Graph(s.API.Runnable(jobs), c) },
+		Graph: func(c actors.Code) (*jobgraph.JobGraph, error) { return s.Host.AcceptedGraph(s.API.Runnable(jobs), c) },
 		Build: proc.Build(), Dir: workingDir(), Admit: s.Admission.Admit, Overtaking: cores.AddSpare,
 	}
 	s.Monitor = observe.NewMonitor(s.Scope, env, s.workers)
@@ -188,7 +188,7 @@ func (s *Server) openEngine(jobs []registry.Job) (err error) {
 	}
 	s.Host = host.New(s.Scope, host.Config{
 		Jobs: jobs, Storage: s.Storage, Workers: s.workers, Dir: s.Dir.Path(), Certificates: s.Credentials.Certificates,
-		Control: s.Engine.ControlAddress(), Data: s.Engine.DataAddress(),
+		Control: s.Engine.ControlAddress(), Data: s.Engine.DataAddress(), Queries: s.Engine.Queries,
 	})
 	records := metadata.NewStore()
 	s.Metadata = leader.NewMetadata(s.Scope, records, s.newSeat(records), s.Peers, s.Storage.Keys)

@@ -23,9 +23,9 @@ func (a *Cluster) queryAccess(ctx context.Context) queryAccess {
 }
 
 // supervise begins a query of this user within the node's budget, for session.Config.Supervise. It may wait for memory.
-func (a queryAccess) supervise(ctx context.Context, text string, subscription bool) (session.Supervision, error) {
+func (a queryAccess) supervise(ctx context.Context, text string, work session.Work) (session.Supervision, error) {
 	st := queries.StatementOf(ctx, text)
-	st.User, st.Subscription = a.user.Name, subscription
+	st.User, st.Subscription, st.Urgent = a.user.Name, work == session.Subscribing, st.Urgent || work == session.PlanningJob
 	q, err := a.supervisor.Begin(ctx, st)
 	if err != nil {
 		return nil, err

@@ -16,15 +16,13 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/security"
-	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
-	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
 )
 
-// The leader runs ALTER MATERIALIZED TABLE … REFRESH for the tables with REFRESH_MODE = FULL, as the user who wrote
-// their query. Clients write the catalog's texts, so the leader names that user itself, in a signed comment.
+// The leader refreshes the tables with REFRESH_MODE = FULL, as the user who wrote their query.
+// Clients write the catalog's texts, so the leader names that user itself, in a signed comment.
 
 const (
 	// scheduleTick is how often the leader looks for tables that are due.
@@ -162,7 +160,7 @@ func (a *Cluster) attemptRefresh(ctx context.Context, again func(), key string, 
 	}
 }
 
-// awaitOtherRefresh waits while a job computes a table for a REFRESH statement, or for an earlier leader. It fails when the table
+// awaitOtherRefresh waits while a job computes a table for a client of 0.5, or for an earlier leader. It fails when the table
 // has missed a whole refresh.
 func (a *Cluster) awaitOtherRefresh(ctx context.Context, e *catalog.Entry) error {
 	for began := time.Now(); ; {
@@ -189,8 +187,7 @@ func (a *Cluster) refresh(statement context.Context, key string, e *catalog.Entr
 	}
 	cfg := a.sqlSession(ctx, own)
 	cfg.Store = pinned{cfg.Store, key, e.Text}
-	refresh := &ast.AlterMaterializedTable{Name: ast.Name{Parts: e.Path}, Action: "REFRESH"}
-	return session.New(cfg).Execute(statement, parser.Parsed{Statement: refresh}, "")
+	return session.New(cfg).RefreshScheduled(statement, e.Path)
 }
 
 // pinned is a catalog that fails once an object is not the one whose author was checked.

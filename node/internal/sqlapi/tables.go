@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
@@ -65,8 +66,8 @@ func (a *Cluster) hurry(job string, delay time.Duration) {
 }
 
 // planJob is the registry.PartsPlanner of this node. The right of a job to read its tables was checked when it was submitted.
-func (a *Cluster) planJob(name, script, parts string, names map[string]string) (*stream.Job, error) {
-	return session.ReplayParts(&sqlengine.Cluster{Read: a.tableReader(a.Ctx, security.Use)}, name, script, parts, names)
+func (a *Cluster) planJob(pool *scratch.Pool, name, script, parts string, names map[string]string) (*stream.Job, error) {
+	return session.ReplayParts(&sqlengine.Cluster{Read: a.tableReader(a.Ctx, security.Use)}, pool, name, script, parts, names)
 }
 
 // DeleteTable implements web.TableReader. It deletes no checkpoints of other jobs, which only an administrator may.

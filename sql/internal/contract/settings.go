@@ -40,6 +40,8 @@ type Settings struct {
 	WarnOfSource func(text string)
 	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.
 	Pool *scratch.Pool
+	// SmallConstants is expr.Env.SmallConstants. It must be false for a job that other processes plan too. No key sets it.
+	SmallConstants bool
 	// MultiJoins and NoMultiJoins are table.optimizer.multi-join.enabled = true and false. With neither, the planner chooses.
 	MultiJoins, NoMultiJoins bool
 	// Disabled is table.optimizer.disabled-rules.

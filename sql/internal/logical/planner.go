@@ -36,6 +36,8 @@ type Planner struct {
 	RemembersResults bool
 	// Corrected says that Settings.LegacyPlan would give another plan.
 	Corrected bool
+
+	constants *expr.Constants // see Env
 }
 
 // Mode is how the runtime mode and the batch plan version affect binding. Package rules derives it from the settings.
@@ -66,9 +68,12 @@ func (p *Planner) zone() *time.Location {
 // Env is the environment in which expressions are bound, and constants evaluated.
 func (p *Planner) Env() *expr.Env {
 	s := &p.Settings
+	if p.constants == nil {
+		p.constants = expr.NewConstants(s.Pool)
+	}
 	return &expr.Env{
 		Zone: p.zone(), Now: s.Now, Catalog: s.Catalog, Database: s.Database, LegacyCasts: s.LegacyCasts, Remote: p.remote,
-		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern, SmallConstants: s.Pool != nil,
+		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern, SmallConstants: s.SmallConstants, Constants: p.constants,
 	}
 }
 

@@ -1,0 +1,41 @@
+package queries
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/weirstream/weir/internal/scratch"
+)
+
+func holds(bytes int64) func(*scratch.Pool) error {
+	return func(pool *scratch.Pool) error { return pool.Holder()(bytes) }
+}
+
+func TestQueriesYieldToAnAcceptedJob(t *testing.T) {
+	s := newSupervisor(t)
+	small, _ := holding(t, s, mib)
+	large, _ := holding(t, s, 30*mib)
+	if err := s.PlanJob(holds(50 * mib)); err != nil {
+		t.Fatal(err)
+	}
+	expectEnd(t, large, ErrMemory)
+	expectEnd(t, small, nil)
+	if err := s.PlanJob(holds(100 * mib)); err != nil {
+		t.Errorf("the budget has failed the job: %v", err)
+	}
+	if got := s.Totals(); len(s.plans) > 0 || got.Memory != 0 {
+		t.Errorf("the totals are %+v", got)
+	}
+}
+
+func TestANewJobDoesNotWaitAndFailsIfItIsTheLargest(t *testing.T) {
+	s := newSupervisor(t)
+	query, _ := holding(t, s, 60*mib)
+	if err := s.PlanNewJob(t.Context(), "", holds(mib)); err != nil {
+		t.Error(err)
+	}
+	if err := s.PlanNewJob(t.Context(), "", holds(70*mib)); !errors.Is(err, ErrMemory) {
+		t.Errorf("got %v, want %v", err, ErrMemory)
+	}
+	expectEnd(t, query, nil)
+}
