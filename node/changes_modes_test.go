@@ -102,13 +102,63 @@ func TestUpgradeFollowsAMovedInput(t *testing.T) {
 	})
 }
 
-func TestLastStateNeedsCheckpointsThatStay(t *testing.T) {
+// The leader keeps the last checkpoint of such a job for its rollback and for its next version, and no longer.
+func TestLastStateOfAJobThatDeletesItsCheckpoints(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1, deletesOnCancel, "state.backend.type=runs", "execution.checkpointing.incremental=true")
+		out := r.startCopy()
+		r.advances(copiedOnce)
+		r.cli(1, "the old one is running again", "sql", "-e", copyScript(out, 0), "--upgrade", "copy", "--last-state")
+		r.advances(copiedOnce)
+		old, _ := r.settled()
+		r.cli(0, "", "sql", "-e", copyScript(out, 2), "--upgrade", "copy", "--last-state")
+		r.advances(copiedOnce)
+		wait.Until(t, "the old version's checkpoint is deleted", func() bool {
+			return !strings.Contains(r.cli(0, "", "checkpoints", "--json"), string(old.ID))
+		})
+	})
+}
+
+// The Kubernetes operator sends such requests for initialSavepointPath.
+func TestUpgradeFromAnInitialSavepoint(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		r := newChangeRig(t, 1)
-		script := "SET 'execution.checkpointing.externalized-checkpoint-retention' = 'DELETE_ON_CANCELLATION'; " + copyScript(t.TempDir(), 1)
-		r.cli(0, "", "sql", "-e", script)
-		r.settled()
-		r.cli(1, "deletes its checkpoints when it is cancelled", "sql", "-e", script, "--upgrade", "copy", "--last-state")
+		r.startCopy()
+		r.advances(copiedOnce)
+		c := newClient(t, r.last().url())
+		first, _ := r.settled()
+		savepoint, err := c.Savepoint(t.Context(), string(first.ID), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		upgrade := func(mode, initial string) (metadata.Job, error) {
+			old, _ := r.settled()
+			was, err := c.Job(t.Context(), string(old.ID))
+			if err != nil {
+				t.Fatal(err)
+			}
+			rare := map[string]string{"execution.checkpointing.interval": "1h"}
+			next := web.Submission{Program: was.Config.Program, Params: was.Config.Params, Settings: rare}
+			_, err = c.BeginChange(t.Context(), web.ChangeRequest{
+				Job: was.ID, Next: &next, Mode: mode, Initial: &initial, NoRollback: true, NoCheckpoint: mode == web.UpgradeLastState,
+			})
+			j, _ := r.settled()
+			return j, err
+		}
+		if j, err := upgrade(web.UpgradeStateless, savepoint+"-typo"); err == nil || j.ID != first.ID {
+			t.Fatalf("job %s runs after a wrong path: %v", j.ID, err)
+		}
+		for _, step := range []struct{ mode, initial, want string }{
+			{web.UpgradeLastState, savepoint, string(first.ID) + "/chk-"}, // it has checkpoints of its own
+			{web.UpgradeLastState, savepoint, savepoint},
+			{web.UpgradeLastState, "", ""},
+			{web.UpgradeStateless, savepoint, savepoint},
+		} {
+			j, err := upgrade(step.mode, step.initial)
+			if err != nil || !strings.HasPrefix(j.Restore, step.want) || step.want == "" && j.Restore != "" {
+				t.Fatalf("%+v: the job has started from %q: %v", step, j.Restore, err)
+			}
+		}
 	})
 }
 

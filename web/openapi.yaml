@@ -3324,6 +3324,9 @@ components:
       additionalProperties: false
       description: The body of POST /weir/v1/changes.
       properties:
+        initial-savepoint:
+          description: The savepoint from which the new version starts in the mode stateless, and in the mode last-state if the old version has no checkpoint of its own. It may be empty, for no state.
+          type: string
         job:
           description: Upgraded if it runs. One that has ended is resumed from the savepoint that Next names.
           type: string
@@ -3360,7 +3363,7 @@ components:
           description: rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
           type: boolean
         resets:
-          description: resets gives the new version of an upgrade only the parallelism and the settings of its submission.
+          description: resets gives the new version only the parallelism and the settings of its submission.
           type: boolean
         savepoint-directory:
           description: That of the savepoint of an upgrade; "" is the configured one.

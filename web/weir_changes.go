@@ -64,7 +64,7 @@ type ChangeRequest struct {
 	Next *Submission `json:"next,omitempty"`
 	// Rescales says that its parallelism counts even if the job was submitted with the same, and has been rescaled since.
 	Rescales bool `json:"rescales,omitempty"`
-	// Resets gives the new version of an upgrade only the parallelism and the settings of its submission.
+	// Resets gives the new version only the parallelism and the settings of its submission.
 	Resets bool `json:"resets,omitempty"`
 	// Mode says how the old version of an upgrade ends; "" is UpgradeSavepoint.
 	Mode string `json:"mode,omitempty" enum:"savepoint,last-state,stateless"`
@@ -72,6 +72,9 @@ type ChangeRequest struct {
 	NoRollback bool `json:"no-rollback,omitempty"`
 	// NoCheckpoint cancels the old version of a last-state upgrade without one more checkpoint, which would commit its output.
 	NoCheckpoint bool `json:"no-checkpoint,omitempty"`
+	// Initial is the savepoint from which the new version starts in the mode stateless, and in the mode last-state if the old version has
+	// no checkpoint of its own. It may be empty, for no state.
+	Initial *string `json:"initial-savepoint,omitempty"`
 	// RefusesDrops rolls an upgrade back if it would drop fields of the state.
 	RefusesDrops bool `json:"refuses-drops,omitempty"`
 	// Timeout is how long the new version of an upgrade may take until its first checkpoint, in milliseconds; 0 is a minute.
@@ -228,8 +231,12 @@ func postChange(r *request) (reply, error) {
 		err = Invalidf("a change needs a job and its next version")
 	case !slices.Contains([]string{"", UpgradeSavepoint, UpgradeLastState, UpgradeStateless}, c.Mode):
 		err = Invalidf("mode %.40q: it must be %s, %s or %s", c.Mode, UpgradeSavepoint, UpgradeLastState, UpgradeStateless)
-	case (c.Mode != "" || c.NoRollback || c.Resets) && (c.Job == "" || c.Next.FromSavepoint != ""):
-		err = Invalidf("mode, no-rollback and resets apply only to the upgrade of a running job")
+	case (c.Mode != "" || c.NoRollback) && (c.Job == "" || c.Next.FromSavepoint != ""):
+		err = Invalidf("mode and no-rollback apply only to the upgrade of a running job")
+	case c.Resets && c.Job == "":
+		err = Invalidf("resets does not apply to materialized tables")
+	case c.Initial != nil && c.Mode != UpgradeLastState && c.Mode != UpgradeStateless:
+		err = Invalidf("initial-savepoint applies only to the modes %s and %s", UpgradeLastState, UpgradeStateless)
 	case c.NoCheckpoint && c.Mode != UpgradeLastState:
 		err = Invalidf("no-checkpoint applies only to the mode %s", UpgradeLastState)
 	case len(c.Directory) > maxDirectory:

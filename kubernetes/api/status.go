@@ -99,10 +99,18 @@ type Record struct {
 	// Restore is the state that Run began with, or that the next one begins with. It is nil until a job has left state behind.
 	Restore *Restore `json:"restore,omitempty"`
 	Retry   *Retry   `json:"retry,omitempty"`
+	// Previous is the last job that has ended, if its cluster may still know it. The next job there continues its history.
+	Previous *EndedJob `json:"previous,omitempty"`
 	// RedeployNonce is the last JobSpec.SavepointRedeployNonce that has been served.
 	RedeployNonce *int64 `json:"redeployNonce,omitempty"`
 	// Ingress says that the operator has applied one.
 	Ingress bool `json:"ingress,omitempty"`
+}
+
+// EndedJob is the ID of a job, and that of its cluster.
+type EndedJob struct {
+	ID      string `json:"id"`
+	Cluster string `json:"cluster"`
 }
 
 // The values of Cluster.Phase, in their only order.
@@ -185,6 +193,9 @@ type Change struct {
 	NoRollback bool   `json:"noRollback,omitempty"`
 	// NoCheckpoint says that the old version is cancelled without one more checkpoint.
 	NoCheckpoint bool `json:"noCheckpoint,omitempty"`
+	// Initial is the initialSavepointPath, if that applies to the new version. Redeploy is the savepointRedeployNonce that it serves.
+	Initial  *string `json:"initial,omitempty"`
+	Redeploy *int64  `json:"redeploy,omitempty"`
 	// Next is the new version.
 	Next Run `json:"next"`
 }

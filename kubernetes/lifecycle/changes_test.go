@@ -137,9 +137,8 @@ func TestReadinessTimeoutOfAChange(t *testing.T) {
 
 func TestUpgradesThatTheLeaderDoesNotGet(t *testing.T) {
 	for name, arrange := range map[string]func(*world){
-		"no retained checkpoints": func(w *world) { w.deleteOnCancel = true },
-		"old node":                func(w *world) { w.refusal = client.ErrOldCluster },
-		"conflict":                func(w *world) { w.refusal = refusal(http.StatusConflict, "no savepoint now") },
+		"old node": func(w *world) { w.refusal = client.ErrOldCluster },
+		"conflict": func(w *world) { w.refusal = refusal(http.StatusConflict, "no savepoint now") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := leaderWorld(t)
@@ -151,6 +150,101 @@ func TestUpgradesThatTheLeaderDoesNotGet(t *testing.T) {
 				t.Error("the leader has changed the job")
 			}
 		})
+	}
+}
+
+func TestLeaderUpgradesAJobThatDeletesItsCheckpoints(t *testing.T) {
+	for state, mode := range map[web.JobState]string{"RUNNING": web.UpgradeSavepoint, "RESTARTING": web.UpgradeLastState} {
+		w := leaderWorld(t)
+		w.deleteOnCancel, w.last().State = true, state
+		w.beginChange("2")
+		w.await("Stable")
+		if w.expect("1 2"); w.requested.Mode != mode || w.stops > 0 {
+			t.Errorf("%s: the mode is %s, after %d stops by the operator", state, w.requested.Mode, w.stops)
+		}
+	}
+}
+
+// The first version never gets a checkpoint, and the second has another savepoint.
+func TestInitialSavepointAppliesToAChange(t *testing.T) {
+	for _, mode := range []string{"savepoint", "last-state", "stateless"} {
+		w := newWorld(t, `initialSavepointPath: /initial, upgradeMode: `+mode)
+		w.knowsChanges, w.files["/second"], w.files["/third"] = true, snapshot{2, 2000}, snapshot{3, 3000}
+		w.apply(`job: {args: [version=restarts]}`)
+		w.idle(5)
+		w.apply(`job: {args: [version=restarts, try=2], initialSavepointPath: /second}`)
+		w.idle(5)
+		w.apply(`job: {args: [version=3], initialSavepointPath: /third}`)
+		w.await("Stable")
+		if len(w.changes) != 2 || len(w.jobs) != 3 || w.jobs[1].from != "/second" || w.last().from != "/third" {
+			t.Errorf("%s: after %d changes, job %d has begun from %q", mode, len(w.changes), len(w.jobs), w.last().from)
+		}
+	}
+}
+
+// Whatever happens meanwhile, the job returns to the savepoint exactly once.
+func TestRedeploymentIsAChange(t *testing.T) {
+	for name, disturb := range map[string]func(*world){
+		"none":         func(*world) {},
+		"cluster lost": (*world).replaceCluster,
+		"forgotten":    func(w *world) { w.absent(9); w.changes = nil },
+	} {
+		for _, mode := range []string{"savepoint", "stateless"} {
+			for moment := range 8 {
+				for at, reached := 1, true; reached && !t.Failed(); at++ {
+					t.Run(fmt.Sprint(name, "/", mode, "/", moment, "/", at), func(t *testing.T) {
+						w := leaderWorld(t)
+						w.crashAt = w.effects + at
+						w.apply(`job: {upgradeMode: ` + mode + `, initialSavepointPath: /initial, savepointRedeployNonce: 1}`)
+						w.beginChange("2")
+						[]func(int){w.idle, w.absent}[moment%2](moment / 2)
+						disturb(w)
+						w.await("Stable")
+						w.idle(5)
+						w.expectRedeployed()
+						reached = w.effects >= w.crashAt
+					})
+				}
+			}
+		}
+	}
+}
+
+// expectRedeployed checks that the second job has begun at the initial savepoint, and each later one where its predecessor has ended.
+func (w *world) expectRedeployed() {
+	w.Helper()
+	for i, j := range w.jobs[1:] {
+		if i == 0 && j.from != "/initial" || i > 0 && j.began != w.jobs[i].count {
+			w.Errorf("job %d has begun at %d (%s), and its predecessor had reached %d", i+1, j.began, j.from, w.jobs[i].count)
+		}
+	}
+	if len(w.running()) != 1 || w.last().version != "2" || w.requested.Mode != web.UpgradeStateless {
+		w.Errorf("%d jobs run, after a change in the mode %s", len(w.running()), w.requested.Mode)
+	}
+}
+
+func TestRedeploymentThatCannotStartKeepsTheState(t *testing.T) {
+	w := leaderWorld(t)
+	w.apply(`job: {initialSavepointPath: /typo, savepointRedeployNonce: 1}`)
+	w.idle(20)
+	w.expectLast("1")
+	w.apply(`job: {initialSavepointPath: /initial}`)
+	if w.await("Stable"); w.last().from != "/initial" {
+		t.Errorf("the job has begun from %q", w.last().from)
+	}
+}
+
+func TestResumedJobContinuesItsHistory(t *testing.T) {
+	w := leaderWorld(t)
+	for _, meanwhile := range []func(){func() {}, w.replaceCluster} {
+		w.apply(`job: {state: suspended}`)
+		w.await("Suspended")
+		meanwhile()
+		w.apply(`job: {state: running}`)
+		w.await("Stable")
+	}
+	if w.expect("1 1 1"); !slices.Equal(w.resumed, []string{w.jobs[0].ID}) {
+		t.Errorf("the leader has resumed %v", w.resumed)
 	}
 }
 

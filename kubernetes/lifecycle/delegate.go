@@ -32,28 +32,29 @@ func digest(parts ...any) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// delegates reports whether the leader replaces old by the spec's version. The job must stay on its cluster, and the new version must
-// start from the old one's state, or from none.
+// delegates reports whether the leader replaces old by the spec's version. The job must stay on its cluster.
 func (p *Pass) delegates(ctx context.Context, old *view) bool {
-	mode := p.endMode(old)
-	switch {
-	case old.Cluster != p.Fleet.Target, old.Declined == p.Plan.Version:
-		return false
-	case p.redeploys(), old.Checkpoint == 0 && p.record().Restore == nil: // initialSavepointPath applies
-		return false
-	case mode != api.Stateless && (old.Directory == "" || old.checkpoints.Settings.DeleteOnCancel):
-		return false // the state must be found without the leader if the cluster is lost
-	case mode == api.Savepoint && old.State != "RUNNING":
+	if old.Cluster != p.Fleet.Target || old.Declined == p.Plan.Version {
 		return false
 	}
 	_, err := old.cluster.Changes(ctx) // release 0.5 has none
 	return err == nil
 }
 
+// changeMode is endMode for a change. The leader keeps the last checkpoint of any job that it cancels, so a job that does not run needs no
+// savepoint.
+func (p *Pass) changeMode(old *view) string {
+	mode := p.endMode(old)
+	if mode == api.Savepoint && !old.works() {
+		return api.LastState
+	}
+	return mode
+}
+
 // leaderRollsBack reports whether the operator would return to old, with its state, if the new version failed. The leader can then do that
 // by itself. Otherwise a rollback is another change, to the last stable spec.
 func (p *Pass) leaderRollsBack(old *view) bool {
-	if !p.Plan.Rollback || p.rollingBack() || p.Plan.UpgradeMode == api.Stateless {
+	if !p.Plan.Rollback || p.rollingBack() || p.redeploys() || p.Plan.UpgradeMode == api.Stateless {
 		return false
 	}
 	stable, err := spec.Parse(p.Name, p.Status.ReconciliationStatus.LastStableSpec)
@@ -67,8 +68,14 @@ func (p *Pass) delegate(old *view, prepared web.Prepared) error {
 	}
 	key := digest(p.UID, strconv.FormatInt(p.Generation, 10), old.ID, p.Plan.Version)
 	next := p.newRun(p.Fleet.Cluster(old.Cluster), prepared, key)
-	old.Change = &api.Change{ID: key, Own: true, Mode: p.endMode(old), NoRollback: !p.leaderRollsBack(old), Next: *next}
-	old.Change.NoCheckpoint = old.Change.Mode == api.LastState && p.rejects(old)
+	old.Change = &api.Change{ID: key, Own: true, Mode: p.changeMode(old), NoRollback: !p.leaderRollsBack(old), Next: *next}
+	change := old.Change
+	if p.redeploys() {
+		change.Initial, change.Redeploy = new(p.Plan.InitialSavepoint), p.Plan.RedeployNonce
+	} else if change.Mode != api.Savepoint && p.awaitsFirstState(old.Run) {
+		change.Initial = new(p.Plan.InitialSavepoint)
+	}
+	change.NoCheckpoint = change.Mode == api.LastState && change.Redeploy == nil && p.rejects(old)
 	p.Event(false, changeEvent, fmt.Sprintf("asking the leader to replace job %s by job %s, in change %s", old.ID, next.ID, key))
 	for _, note := range prepared.Notes {
 		p.Event(false, "SpecNote", note)
@@ -100,11 +107,7 @@ func (p *Pass) request(old *view) error {
 	if err := p.Save(); err != nil {
 		return err
 	}
-	s.FromSavepoint, s.AllowNonRestored, s.Detached = "", s.AllowNonRestored && change.Mode != api.Stateless, true
-	r := web.ChangeRequest{
-		Key: change.ID, Job: old.ID, Next: &s, Mode: change.Mode, NoRollback: change.NoRollback, NoCheckpoint: change.NoCheckpoint,
-		Resets: true, RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(), Directory: old.StopDirectory,
-	}
+	r := changeRequest(old.Run, s)
 	begun, err := Do(p.Tasks, p.Now, changeTask(change), func(ctx context.Context) (web.Change, error) { return c.BeginChange(ctx, r) })
 	switch status := client.StatusOf(err); {
 	case err == nil:
@@ -125,9 +128,26 @@ func (p *Pass) request(old *view) error {
 	return Failure("SubmitFailed", "change %s may not have been recorded, and is requested again: %v", change.ID, err)
 }
 
+// changeRequest is the request for the change of old, whose new version is s.
+func changeRequest(old *api.Run, s web.Submission) web.ChangeRequest {
+	change := old.Change
+	restores := change.Mode != api.Stateless || change.Initial != nil && *change.Initial != ""
+	s.FromSavepoint, s.AllowNonRestored, s.Detached = "", s.AllowNonRestored && restores, true
+	r := web.ChangeRequest{
+		Key: change.ID, Job: old.ID, Next: &s, Mode: change.Mode, NoRollback: change.NoRollback, NoCheckpoint: change.NoCheckpoint,
+		Initial: change.Initial, Resets: true, RefusesDrops: !s.AllowNonRestored, Timeout: leaderTimeout.Milliseconds(),
+		Directory: old.StopDirectory,
+	}
+	if change.Redeploy != nil { // for the operator, the old state counts until the new version has started
+		r.Mode = api.Stateless
+	}
+	return r
+}
+
 // withdraws reports whether a change is to be undone. A user's change is left alone unless the resource is being deleted.
 func (p *Pass) withdraws(change *api.Change) bool {
-	return p.Deleting || change.Own && (!p.wanted(&change.Next) || (p.Plan.UpgradeMode == api.Stateless) != (change.Mode == api.Stateless))
+	otherMode := change.Redeploy == nil && (p.Plan.UpgradeMode == api.Stateless) != (change.Mode == api.Stateless)
+	return p.Deleting || change.Own && (!p.wanted(&change.Next) || otherMode)
 }
 
 // abandonChange forgets a request that the leader has not confirmed. The request may still be on its way, and would

@@ -74,11 +74,20 @@ func stopping(id, mode string) error {
 	return Waiting("JobStopping", "job %s is being cancelled", id)
 }
 
+// works reports whether a job processes records. One that is restarting or waiting for slots cannot take a savepoint, but has done nothing
+// since its last checkpoint.
+func (v *view) works() bool {
+	return slices.Contains([]string{"RUNNING", "STOPPING", "DRAINING", "COMMITTING"}, v.State)
+}
+
+// awaitsFirstState reports whether no job of the resource has had a checkpoint, so that initialSavepointPath still applies.
+func (p *Pass) awaitsFirstState(run *api.Run) bool {
+	return run.Checkpoint == 0 && p.record().Restore == nil
+}
+
 // endMode chooses how to end a job.
 func (p *Pass) endMode(v *view) string {
-	// A job that is restarting or waiting for slots cannot take a savepoint, but has done nothing since its last checkpoint.
-	working := slices.Contains([]string{"RUNNING", "STOPPING", "DRAINING", "COMMITTING"}, v.State)
-	settings := v.checkpoints.Settings
+	working, settings := v.works(), v.checkpoints.Settings
 	switch {
 	case p.Deleting && p.Plan.SavepointOnDeletion && working:
 		return api.Savepoint

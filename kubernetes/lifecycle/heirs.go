@@ -86,9 +86,23 @@ func (p *Pass) succeed(ctx context.Context, c Cluster, slot **api.Run, id string
 		next.From, next.Ending = from, run.Ending
 		return nil
 	}
-	p.record().Restore, p.Status.JobStatus.UpgradeSavepointPath = from, from.Path
+	r, change := p.record(), run.Change
+	redeployed := change.Redeploy != nil && next.Version == change.Next.Version
+	if redeployed {
+		r.RedeployNonce = change.Redeploy
+	}
+	p.Status.JobStatus.UpgradeSavepointPath = from.Path
+	if redeployed && id == change.Next.ID || change.Initial != nil && r.Restore == nil && !wroteIt(from.Path, run, &change.Next) {
+		from = nil // initialSavepointPath applies until a job has a checkpoint
+	}
+	r.Restore = from
 	p.show(nil)
 	return nil
+}
+
+// wroteIt reports whether a location is among the checkpoints of some jobs.
+func wroteIt(location string, jobs ...*api.Run) bool {
+	return slices.ContainsFunc(jobs, func(run *api.Run) bool { return strings.Contains(location, run.ID+"/") })
 }
 
 // findHeir handles a job that has ended, and whose change the leader has forgotten or has never recorded. It asks the

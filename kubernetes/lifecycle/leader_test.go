@@ -18,6 +18,7 @@ type fakeLeader struct {
 	refusal      error             // of each request
 	requested    web.ChangeRequest // the last one
 	stopBlocks   bool
+	resumed      []string // the jobs that have ended, and that a change has continued
 }
 
 type fakeChange struct {
@@ -36,7 +37,16 @@ func (w *world) Changes(context.Context) (all []web.Change, _ error) {
 }
 
 func (w *world) BeginChange(_ context.Context, r web.ChangeRequest) (web.Change, error) {
+	if !w.knowsChanges {
+		return web.Change{}, client.ErrOldCluster
+	}
 	w.requested = r
+	if r.Next.FromSavepoint != "" {
+		return web.Change{}, w.effect(func() error {
+			w.resumed = append(w.resumed, r.Job)
+			return w.launch(*r.Next)
+		})
+	}
 	c := web.Change{ID: r.Key, Old: r.Job, Mode: r.Mode, Phase: phaseStopping}
 	return c, w.effect(func() error {
 		if w.refusal == nil {
@@ -78,6 +88,9 @@ func (w *world) advance(c *fakeChange) {
 		}
 		if key == c.ID && c.Mode == web.UpgradeStateless {
 			s.FromSavepoint = ""
+		}
+		if key == c.ID && c.request.Initial != nil && (c.Mode == web.UpgradeStateless || len(old.history) == 0) {
+			s.FromSavepoint = *c.request.Initial
 		}
 		started := w.launch(s) == nil
 		if started {

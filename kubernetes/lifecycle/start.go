@@ -55,7 +55,15 @@ func (p *Pass) inherit(ctx context.Context) error {
 	run, empty := r.Run, &api.Restore{Version: p.Plan.Version}
 	switch {
 	case p.redeploys():
-		r.Restore, r.RedeployNonce = nil, p.Plan.RedeployNonce
+		var heirs []api.Run // a lost change may have served the nonce already
+		if run != nil {
+			heirs = slices.DeleteFunc(slices.Clone(run.Heirs), func(heir api.Run) bool { return heir.Version != p.Plan.Version })
+		}
+		newest, err := p.newestRestore(ctx, heirs)
+		if err != nil {
+			return err
+		}
+		r.Restore, r.RedeployNonce = newest, p.Plan.RedeployNonce
 	case run == nil:
 		if r.Restore != nil && p.discards(r.Restore.Version) {
 			r.Restore = empty
@@ -82,6 +90,9 @@ func (p *Pass) inherit(ctx context.Context) error {
 	}
 	if run != nil && run.State == "FAILED" && run.Version == p.Plan.Version {
 		p.retryLater("JobFailed", fmt.Sprintf("job %s has failed, and will be resumed: %s", run.ID, run.Reason))
+	}
+	if run != nil {
+		r.Previous = &api.EndedJob{ID: run.ID, Cluster: run.Cluster}
 	}
 	r.Run = nil
 	return nil
@@ -227,7 +238,8 @@ func (p *Pass) submit(slot **api.Run, from *api.Restore) error {
 	if err := p.Save(); err != nil {
 		return err
 	}
-	_, err = Do(p.Tasks, p.Now, "submit "+run.Key, func(ctx context.Context) (string, error) { return c.Submit(ctx, s) })
+	previous := p.predecessorOf(run)
+	_, err = Do(p.Tasks, p.Now, "submit "+run.Key, func(ctx context.Context) (any, error) { return nil, resume(ctx, c, previous, s) })
 	switch status := client.StatusOf(err); {
 	case err == nil:
 		run.State = "CREATED"
@@ -246,6 +258,29 @@ func (p *Pass) submit(slot **api.Run, from *api.Restore) error {
 		return p.delayed()
 	}
 	return Failure("SubmitFailed", "job %s may not have been submitted, which is tried again: %v", run.ID, err)
+}
+
+// predecessorOf returns the ID of the job that has ended before run on the same cluster; "" if there is none.
+func (p *Pass) predecessorOf(run *api.Run) string {
+	r := p.record()
+	if run != r.Run || r.Previous == nil || r.Previous.Cluster != run.Cluster {
+		return ""
+	}
+	return r.Previous.ID
+}
+
+// resume has the leader start s as the next version of the job previous. If the leader refuses that, as when it has forgotten that job, s
+// is submitted as a new job. Its key gives it the same ID either way.
+func resume(ctx context.Context, c Cluster, previous string, s web.Submission) error {
+	if previous != "" && s.FromSavepoint != "" {
+		_, err := c.BeginChange(ctx, web.ChangeRequest{Key: s.Key, Job: previous, Next: &s, Resets: true})
+		status := client.StatusOf(err)
+		if !errors.Is(err, client.ErrOldCluster) && (status < http.StatusBadRequest || status >= http.StatusInternalServerError) {
+			return err
+		}
+	}
+	_, err := c.Submit(ctx, s)
+	return err
 }
 
 // stopSuffix follows the id of a job in its StopDirectory.

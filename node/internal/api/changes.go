@@ -91,6 +91,7 @@ func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest str
 		Change: metadata.Change{ID: asked.Key, User: submitter(ctx), Request: digest, Directory: asked.Directory},
 		Plan: leader.ChangePlan{
 			Objects: asked.Objects, Tables: asked.Tables, Rescales: asked.Rescales, Resets: asked.Resets, RefusesDrops: asked.RefusesDrops,
+			Initial: asked.Initial,
 		},
 	}
 	u, known := security.UserOf(ctx)
@@ -225,6 +226,7 @@ func (a *changes) checkState(ctx context.Context, next web.Submission, r *leader
 		err = a.api.Access.AuthorizeRestore(ctx, manifest)
 	}
 	representative := len(j.Checkpoints) > 0 && !leader.OptionsOf(j).Checkpointing.Unaligned || r.Change.Mode == metadata.LastState
+	representative = representative && (len(j.Checkpoints) > 0 || r.Plan.Initial == nil)
 	if err != nil || r.Change.Kind != metadata.ChangeUpgrade || place == "" || !representative {
 		return err
 	}

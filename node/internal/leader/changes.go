@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/metadata"
@@ -84,12 +83,15 @@ func (c *Changes) Begin(ctx context.Context, r ChangeRequest) error {
 		return err
 	}
 	if r.Next != nil {
+		if r.Plan.Initial != nil {
+			r.Next.Restore = *r.Plan.Initial
+		}
 		release, err := c.holdRestore(r.Next.Restore, first.Change.Next)
 		if err != nil {
 			return err
 		}
 		defer release()
-		if err := c.checkVersion(first, r.Next); err != nil {
+		if err := c.checkVersion(first, r.Next, &r.Plan); err != nil {
 			return err
 		}
 		r.Plan.planned = r.Next.planned
@@ -278,8 +280,6 @@ func (c *Changes) checkStoppable(x *metadata.Change) error {
 		return cmp.Or(c.checkNotContinued(x), c.checkLeftState(x, j))
 	case err != nil:
 		return err
-	case mode == metadata.LastState && checkpoints.OnCancel == checkpoint.DeleteOnCancel:
-		return web.Conflictf("job %s deletes its checkpoints when it is cancelled: upgrade it with a savepoint", id)
 	case mode == metadata.FromSavepoint && (c.recovery.waits(id) || status.FirstAttempt == 0 && status.Reason != ""): // it has no master
 		return web.Conflictf("job %s cannot take a savepoint now: try again when it runs, or upgrade it with --last-state: %s", id,
 			cmp.Or(status.Reason, j.Reason))
@@ -294,7 +294,7 @@ func (c *Changes) checkLeftState(x *metadata.Change, j metadata.Job) error {
 	switch {
 	case j.State == scheduler.Finished.String():
 		return web.Conflictf("job %s has finished, so a new version would have no input: start that as a new job", j.ID)
-	case j.State == scheduler.Cancelled.String() && OptionsOf(j).Checkpointing.OnCancel == checkpoint.DeleteOnCancel:
+	case !KeepsCheckpoints(j):
 		return web.Conflictf("job %s has deleted its checkpoints when it was cancelled: start the new version as a new job", j.ID)
 	}
 	for _, later := range c.meta.Records.JobsIf(func(other *metadata.Job) bool { return len(other.Checkpoints) > 0 }) {
@@ -308,12 +308,15 @@ func (c *Changes) checkLeftState(x *metadata.Change, j metadata.Job) error {
 // checkVersion builds the job record of the new version as a trial, so that an invalid version is refused before the
 // old one is stopped. A resumption has no job to stop. For that kind, checkVersion puts the record into the first step,
 // and the change begins in the phase finishing.
-func (c *Changes) checkVersion(first *metadata.PutChange, s *Submission) error {
+func (c *Changes) checkVersion(first *metadata.PutChange, s *Submission, p *ChangePlan) error {
 	c.live.followRecorded() // a new leader may not have looked yet
 	id, run := s.names()
 	j, _, err := c.loader.newJob(s, id, run)
 	if err != nil {
 		return err
+	}
+	if p.Initial != nil { // the user's right to its state has just been checked
+		p.Initial = &j.Restore
 	}
 	x := &first.Change
 	x.Subject, x.Version = cmp.Or(x.Subject, registry.ShownName(j)), max(OptionsOf(j).Version, 1)

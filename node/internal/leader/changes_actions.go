@@ -118,7 +118,9 @@ func (r *changeRun) start(s *pendingStep) error {
 	if err == nil && c.Kind == metadata.ChangeTables && p.Next != nil && !p.FromScratch && len(c.Old) > 0 {
 		c.From, err = r.resumePoint(c.Old[0].Job, p)
 	}
-	if err == nil && c.Mode == metadata.LastState {
+	if err == nil && r.startsFromInitial(c, p) {
+		c.From = *p.Initial
+	} else if err == nil && c.Mode == metadata.LastState {
 		c.From, err = r.lastState(c, c.Old[0].Job)
 		if c.From == "" {
 			c.Warnings = append(slices.Clone(c.Warnings), "the old version had no checkpoint, so the new one has started without state")
@@ -137,6 +139,15 @@ func (r *changeRun) start(s *pendingStep) error {
 		s.spec.KeepsSchedule = c.Kind == metadata.ChangeTables // a table is as fresh as its last checkpoint
 	}
 	return err
+}
+
+// startsFromInitial reports whether the new version of an upgrade starts from ChangePlan.Initial. The old version has ended.
+func (r *changeRun) startsFromInitial(c *metadata.Change, p *ChangePlan) bool {
+	if p.Initial == nil {
+		return false
+	}
+	old, _ := r.meta.Records.Job(c.Old[0].Job) // the change keeps its record
+	return c.Mode == metadata.Stateless || len(old.Checkpoints) == 0
 }
 
 // commitTables adds the entries that name the new version to a step.

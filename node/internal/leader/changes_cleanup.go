@@ -2,11 +2,13 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/internal/secret"
 )
@@ -89,7 +91,25 @@ func (r *changeRun) release(c *metadata.Change) {
 			r.Log.Warn("the files of a job that was rolled back remain in the store", "job", c.Next, "error", err)
 		}
 	}
+	r.deleteCancelled(c)
 	if r.meta.keys != nil && len(c.Claims) > 0 {
 		r.meta.resealCatalog(r.term)
+	}
+}
+
+// deleteCancelled deletes the checkpoint that an upgrade has kept of an old version which is set to delete its checkpoints. That checkpoint
+// stays if it is the only state of the new version.
+func (r *changeRun) deleteCancelled(c *metadata.Change) {
+	if c.Kind != metadata.ChangeUpgrade || !c.Cancels() || c.Phase != metadata.PhaseDone {
+		return
+	}
+	old, known := r.meta.Records.Job(c.Old[0].Job)
+	next, _ := r.meta.Records.Job(c.Next) // one that is forgotten has no checkpoints
+	if !known || KeepsCheckpoints(old) || c.Mode == metadata.LastState && len(next.Checkpoints) == 0 {
+		return
+	}
+	err := r.sweeper.owners.Discard(r.Ctx, JobDir(old.ID))
+	if err != nil && !errors.Is(err, checkpoint.ErrInUse) { // that is deleted once it is free
+		r.Log.Warn("the last checkpoint of a job that was upgraded remains in the store", "job", old.ID, "error", err)
 	}
 }

@@ -149,12 +149,22 @@ func (o *Owners) DeleteUnused(place string, remove func() error) error {
 	}, remove)
 }
 
-// cancelledVersions lists the last checkpoints of the versions that are being rolled back. One that has any must run again.
+// cancelledVersions lists the last checkpoints of the versions that a change cancels, which may be set to delete them. The next version or
+// a rollback starts from that of an old version. A new version that has one while it is rolled back must run again.
 func (o *Owners) cancelledVersions() (all Uses) {
 	for _, c := range o.meta.Records.OpenChanges() {
-		j, _ := o.meta.Records.Job(c.Next)
-		if c.Phase == metadata.PhaseRollingBack && len(j.Checkpoints) > 0 {
-			all = append(all, Use{j.Checkpoints[len(j.Checkpoints)-1].Path, "a change of " + c.Subject + " resumes from there"})
+		var cancelled []flow.JobID
+		if c.Phase == metadata.PhaseRollingBack {
+			cancelled = append(cancelled, c.Next)
+		}
+		if c.Kind == metadata.ChangeUpgrade && c.Cancels() {
+			cancelled = append(cancelled, c.Old[0].Job)
+		}
+		for _, id := range cancelled {
+			j, _ := o.meta.Records.Job(id)
+			if len(j.Checkpoints) > 0 {
+				all = append(all, Use{j.Checkpoints[len(j.Checkpoints)-1].Path, "a change of " + c.Subject + " resumes from there"})
+			}
 		}
 	}
 	return all

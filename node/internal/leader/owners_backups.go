@@ -261,7 +261,8 @@ func (o *Owners) markEnded(j metadata.Job) error {
 	if err != nil {
 		return err
 	}
-	keeps := KeepsCheckpoints(j)
+	_, changing := o.meta.Records.ChangeOf(j.ID) // see cancelledVersions
+	keeps := KeepsCheckpoints(j) || changing && len(ids) > 0
 	if keeps && len(ids) > 0 {
 		return checkpoint.MarkEnded(store, dir, j.Submitted, j.State)
 	}

@@ -41,7 +41,7 @@ func (c *Changes) predecessorOf(x *metadata.Change, p *ChangePlan) *predecessor 
 	}
 	return &predecessor{
 		Job: j, options: OptionsOf(j), rescales: p.Rescales, keepsParallelism: x.Kind == metadata.ChangeTables && !p.Rescales,
-		restarted: x.Kind == metadata.ChangeResume, resets: p.Resets,
+		restarted: x.Kind == metadata.ChangeResume && !p.Resets, resets: p.Resets,
 	}
 }
 
