@@ -18,7 +18,7 @@ AVERAGED = 5  # statements for one figure
 SERIES_GAP = 31  # seconds after which a job queues no table
 ROW_BYTES = 2000
 WATCHED_CHECKPOINTS = 4  # after a statement
-ROUNDS = 3
+ROUNDS = 15  # of lookups; on a shared machine, a single round can be off by a fifth
 
 
 def creates(args: argparse.Namespace, report: harness.Report) -> None:
@@ -109,7 +109,7 @@ def main() -> None:
     p.add_argument("--megabytes", type=int, default=5000, help="of state for pause (default: %(default)s)")
     p.add_argument("--baseline", help="the binary of an earlier release, for lookups")
     p.add_argument("--rows", type=int, default=1_000_000, help="of the table for lookups (default: %(default)s)")
-    p.add_argument("--seconds", type=int, default=4, help="of each round of lookups (default: %(default)s)")
+    p.add_argument("--seconds", type=int, default=1, help="of each round of lookups (default: %(default)s)")
     args = p.parse_args()
     if "lookups" in args.parts and not args.baseline:
         p.error("the part lookups needs --baseline")

@@ -291,10 +291,15 @@ func (n *Node) Barrier(ctx context.Context) error {
 
 // Confirm asks a majority whether this node still leads.
 func (n *Node) Confirm(ctx context.Context) error {
-	if n.ctx.Err() == nil && n.raft.State() == raft.Leader && len(n.servers()) == 1 && n.raft.CommitIndex() == n.raft.LastIndex() {
-		return nil // it is the majority, and need not wait for Raft's goroutine
+	if n.LeadsAlone() {
+		return nil
 	}
 	return n.await(ctx, func() error { return n.raft.VerifyLeader().Error() })
+}
+
+// LeadsAlone reports whether this node leads and is the majority, so that Confirm would not wait for Raft's goroutine.
+func (n *Node) LeadsAlone() bool {
+	return n.ctx.Err() == nil && n.raft.State() == raft.Leader && len(n.servers()) == 1 && n.raft.CommitIndex() == n.raft.LastIndex()
 }
 
 // outcome waits for an entry of the log, at most until Close. hashicorp/raft never answers entries that are committed and not yet applied

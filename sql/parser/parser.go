@@ -171,7 +171,15 @@ func (p *parser) enter() {
 
 func (p *parser) leave() { p.depth-- }
 
-func (p *parser) peek() token { return p.ahead(0) }
+func (p *parser) peek() token { return *p.current() }
+
+// current is peek without a copy, for the tests that the parser makes dozens of times for each token. The result is valid until next.
+func (p *parser) current() *token {
+	if len(p.tokens) == 0 {
+		p.ahead(0)
+	}
+	return &p.tokens[0]
+}
 
 // ahead is the token n behind the current one.
 func (p *parser) ahead(n int) token {
@@ -199,14 +207,20 @@ func (p *parser) at(start ast.Pos) ast.At {
 	return ast.At{Start: start, End: p.last}
 }
 
-func (p *parser) isSymbol(s string) bool { return p.peek().isSymbol(s) }
+func (p *parser) isSymbol(s string) bool {
+	t := p.current()
+	return t.kind == symbol && t.text == s
+}
 
 func (t token) isSymbol(s string) bool { return t.kind == symbol && t.text == s }
 
 func (t token) isWord(words ...string) bool { return t.kind == word && slices.Contains(words, t.upper) }
 
 // isWord says whether the current token is one of words.
-func (p *parser) isWord(words ...string) bool { return p.peek().isWord(words...) }
+func (p *parser) isWord(words ...string) bool {
+	t := p.current()
+	return t.kind == word && slices.Contains(words, t.upper)
+}
 
 // isWords says whether the next tokens are words, in order.
 func (p *parser) isWords(words ...string) bool {

@@ -69,10 +69,12 @@ func (m *Metadata) ConfirmLeading(ctx context.Context) error {
 	if term == 0 || !votes {
 		return m.NotLeader()
 	}
-	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
-	defer cancel()
-	if err := v.Confirm(ctx); err != nil {
-		return web.Unavailablef("%v: try it again", err)
+	if !v.LeadsAlone() { // each lookup comes here, and a timer would take a twentieth of its time
+		ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
+		defer cancel()
+		if err := v.Confirm(ctx); err != nil {
+			return web.Unavailablef("%v: try it again", err)
+		}
 	}
 	if !v.Leads(term) {
 		return web.Unavailablef("the leader has changed: try it again")
