@@ -331,7 +331,9 @@ func (s *Session) Names(catalog, database, kind string) ([]string, error) {
 		}
 	}
 	for key := range all {
-		if name, ok := strings.CutPrefix(key, prefix); ok && s.temporary[key] == nil {
+		if name, ok := strings.CutPrefix(key, prefix); ok && kind == "" { // parsing all definitions would take long
+			found[name] = true
+		} else if ok && s.temporary[key] == nil {
 			e, err := s.permanent(key, all[key], []string{catalog, database, name})
 			if err != nil { // using it reports the error
 				e = &Entry{}

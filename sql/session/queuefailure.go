@@ -13,16 +13,26 @@ import (
 
 // failedInQueue returns such a table, and otherwise nil.
 func (s *Session) failedInQueue(name ast.Name) *catalog.Entry {
-	e, _ := s.Catalog.Find(name) // the statement then looks for it again, and reports the error
+	e := s.entryOrNil(name)
 	if !e.IsQueued() || e.Materialized.Failure == "" {
 		return nil
 	}
 	return e
 }
 
+// entryOrNil finds a table or view without an error, whose hint would read the whole schema.
+func (s *Session) entryOrNil(name ast.Name) *catalog.Entry {
+	path, err := s.Catalog.Path(name)
+	if err != nil {
+		return nil
+	}
+	e, _ := s.Catalog.Entry(path) // the statement then looks for it again, and reports the error
+	return e
+}
+
 // findDefined is findMaterialized for a statement that needs only the definition. It also finds a queued table, and does not wait for it.
 func (s *Session) findDefined(name ast.Name) (*catalog.Entry, error) {
-	if e, _ := s.Catalog.Find(name); e.IsQueued() { // findMaterialized reports the error
+	if e := s.entryOrNil(name); e.IsQueued() {
 		return e, nil
 	}
 	e, _, err := s.findMaterialized(name)
