@@ -284,6 +284,42 @@ func TestQueueOutlastsRollbacks(t *testing.T) {
 	})
 }
 
+func TestAQueueThatKeepsLosingIsReported(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		s := r.createLargeJob()
+		r.mu.Lock()
+		r.hook = func(*metadata.PutChange, func() (any, error)) (any, error) {
+			wait.Elapse(3 * time.Second) // each attempt plans all tables
+			return metadata.ErrChanged, nil
+		}
+		r.mu.Unlock()
+		queue(s, "late", "TABLE m1")
+		wait.Elapse(3 * time.Minute) // beyond the time for which a table may be queued
+		if _, out, _ := node(t, nil, "why", "late", "--data-dir", r.last().dir); !strings.Contains(out, "has not joined its job for minutes") {
+			t.Errorf("weir why says: %s", out)
+		}
+		r.at(0, nil)
+		r.advances("TABLE late")
+	})
+}
+
+// A statement is refused when the job is full, and no table that was accepted fails for that.
+func TestQueueStaysWithinTheLimitOfAJob(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := newChangeRig(t, 1).createLargeJob()
+		comment, answer := strings.Repeat("x", 60_000), ""
+		for i := 0; i < 130 && answer == ""; i++ {
+			answer = s.run(fmt.Sprintf("CREATE MATERIALIZED TABLE wide%d COMMENT '%s'%sTABLE m1", i, comment, eachSecond))
+		}
+		expectText(t, answer, "split a script into several jobs")
+		wait.Until(t, "all tables run", func() bool { return !strings.Contains(s.run("SHOW MATERIALIZED TABLES"), "FILLING") })
+		if all := s.run("SHOW MATERIALIZED TABLES"); strings.Contains(all, "FAILED") || strings.Count(all, "RUNNING") < 120 {
+			t.Errorf("the tables are %.500s", all)
+		}
+	})
+}
+
 func TestQueuedTablesHaveTheirAuthorsRights(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		c := startTeams(t, twoTeams)

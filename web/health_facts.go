@@ -95,6 +95,8 @@ type TableFacts struct {
 	Scheduled bool
 	// Settling says that it is STALE only because its job is being replaced, or has not yet read all of a bounded input.
 	Settling bool
+	// Overdue says that it is FILLING because it has been queued for far longer than usual.
+	Overdue bool
 }
 
 // HealthWatcher is a Cluster that knows more about health than Jobs tells. Its methods wait only briefly. Leader only.

@@ -93,6 +93,9 @@ func (t *TableFacts) judgeRefreshed(h *TableHealth, job *Diagnosis) {
 		h.add(tableUnreadable, t.finding(failed, "cannot be read: "+reason, ""))
 	case t.State == "UNKNOWN":
 		starts = "has a checkpoint that the leader has not read yet."
+	case t.Overdue:
+		h.add(tableStale, t.finding(failed, "is queued, and has not joined its job for minutes.",
+			"Other changes of that job keep coming first, or one does not end: see weir changes."))
 	case t.State == "FILLING":
 		h.Lag, starts = UnknownLag, "is being filled: "+reason
 		if job != nil && job.inactive {

@@ -62,7 +62,7 @@ type refreshError struct {
 func (a *Cluster) tableFacts(ctx context.Context) (all []web.TableFacts) {
 	objects, _ := a.Objects(ctx) // every SQL statement reports that failure
 	tables := a.survey.tablesOf(objects)
-	all = queuedFacts(objects)
+	all = a.queue.facts(objects)
 	if len(tables) == 0 {
 		return all
 	}

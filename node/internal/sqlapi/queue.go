@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/actors"
@@ -27,11 +28,13 @@ const (
 	queueQuiet, maxQueueAge = 500 * time.Millisecond, 15 * time.Second
 	// A batch fails after queueAttempts. The pause between two doubles, so the last one comes after 15 s, while its readers still wait.
 	queueAttempts, firstQueuePause = 5, time.Second
+	// overdueAge is when a queued table is reported as stale. An attempt that meets another change is no failure, so it may wait for ever.
+	overdueAge = 2 * time.Minute
 )
 
 // tableQueue is the state of that work.
 type tableQueue struct {
-	entries map[string]seenEntry // by key; only the steps of the service use it
+	entries atomic.Pointer[map[string]seenEntry] // by key; each step of the service replaces the map
 
 	wanted  sync.Map // the IDs of the dataflows whose queued tables were asked for since the last step
 	busy    sync.Map // the IDs of the dataflows that get a batch now
@@ -104,9 +107,9 @@ func (a *Cluster) startBatches(spawn func(func())) {
 
 // batches divides the queued tables that have not failed. It parses only what has changed.
 func (q *tableQueue) batches(objects map[string]string, now time.Time) map[batchID]batch {
-	entries, batches := map[string]seenEntry{}, map[batchID]batch{}
+	seen, entries, batches := q.seen(), map[string]seenEntry{}, map[batchID]batch{}
 	for key, text := range objects {
-		e := q.entries[key]
+		e := seen[key]
 		if e.text != text {
 			e = seenEntry{keptEntry{key, text, catalog.Queued(key, text)}, now}
 		}
@@ -120,8 +123,16 @@ func (q *tableQueue) batches(objects map[string]string, now time.Time) map[batch
 		}
 		batches[id] = append(batches[id], e)
 	}
-	q.entries = entries
+	q.entries.Store(&entries)
 	return batches
+}
+
+// seen returns the objects of the last step. The caller must not change the map.
+func (q *tableQueue) seen() map[string]seenEntry {
+	if entries := q.entries.Load(); entries != nil {
+		return *entries
+	}
+	return nil
 }
 
 // startBatch makes one attempt. If that was the last, it stores the failures, also after a panic.
@@ -194,8 +205,8 @@ func (a *Cluster) failQueued(e keptEntry, cause error) {
 // entry gains.
 const listedBytes, startedBytes = 34, 1000
 
-// checkQueueRoom refuses to queue a table if one command may not hold the entries of its dataflow afterwards. The statement then asks for
-// a change of its own, which finds out.
+// checkQueueRoom refuses to queue a table if one command may not hold the entries of its dataflow afterwards, or one job its script. The
+// statement then asks for a change of its own, which finds out.
 func (a *Cluster) checkQueueRoom(ctx context.Context, e *catalog.Entry) error {
 	objects, err := a.Objects(ctx)
 	if err != nil {
@@ -212,21 +223,26 @@ func (a *Cluster) checkQueueRoom(ctx context.Context, e *catalog.Entry) error {
 			queued, queuedList = queued+1, queuedList+len(key)+listedBytes
 		}
 	}
+	script := size - (tables-queued)*(list-queuedList) // an entry has about the same definitions as its part of the job's script
 	size += queued*(list+startedBytes) + (tables-queued)*queuedList
 	if a.Storage.Keys != nil { // base64
 		size += size / 3
 	}
-	if size > leader.MaxWrites*9/10 { // the entry of a large query gains more, and other statements may take room meanwhile
+	// The entry of a large query gains more, and other statements may take room meanwhile.
+	if size > leader.MaxWrites*9/10 || script > leader.MaxParamBytes*9/10 {
 		return web.Invalidf("the job of %s has too many tables to queue another", e.Path[2])
 	}
 	return nil
 }
 
-// queuedFacts describes the queued tables among the objects of the catalog.
-func queuedFacts(objects map[string]string) (all []web.TableFacts) {
+// facts describes the queued tables among the objects of the catalog.
+func (q *tableQueue) facts(objects map[string]string) (all []web.TableFacts) {
+	seen := q.seen()
 	for key, text := range objects {
 		if e := catalog.Queued(key, text); e != nil {
-			all = append(all, factsOf(e, surveyedTable{TableStatus: session.QueuedStatus}))
+			t := factsOf(e, surveyedTable{TableStatus: session.QueuedStatus})
+			t.Overdue = e.Materialized.Failure == "" && seen[key].text == text && time.Since(seen[key].seen) > overdueAge
+			all = append(all, t)
 		}
 	}
 	return all
