@@ -2,6 +2,8 @@ package node
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -10,7 +12,9 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
 )
 
 const (
@@ -281,6 +285,29 @@ func TestQueueOutlastsRollbacks(t *testing.T) {
 		s.expect("ALTER MATERIALIZED TABLE counts AS SELECT g, CAST(n AS BIGINT) AS n FROM bag GROUP BY g, n", "") // it has another key
 		s.expect("ALTER MATERIALIZED TABLE undone RESUME", "")
 		r.advances("SELECT COUNT(*) FROM undone")
+	})
+}
+
+// A client of release 0.5 would not see that a queued table reads the table that it drops.
+func TestOlderClientsGetNoQueuedTables(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := newChangeRig(t, 1)
+		queue(r.createLargeJob(), "late", "TABLE m1")
+		c := newClient(t, r.last().url())
+		hasQueued := func(objects map[string]string, err error) bool {
+			if err != nil {
+				t.Fatal(err)
+			}
+			return slices.ContainsFunc(slices.Collect(maps.Values(objects)), catalog.MayBeQueued)
+		}
+		if !hasQueued(c.Catalog(t.Context(), "")) {
+			t.Error("a client of this release has waited for the queue")
+		}
+		request := client.Request{Method: "GET", Path: "/weir/v1/catalog"}
+		older, err := client.Call[web.ObjectList](t.Context(), c.With(web.SecretsHeader, "include"), request)
+		if hasQueued(older.Objects, err) {
+			t.Error("an older client has got a queued table")
+		}
 	})
 }
 

@@ -107,6 +107,9 @@ func getCatalog(r *request) (reply, error) {
 	action := security.View
 	if r.connectsToTables() {
 		action = security.Use
+		if queue, ok := r.server.cfg.Cluster.(TableQueue); ok && r.Header.Get(QueuedHeader) == "" {
+			queue.AwaitQueued(r.Context())
+		}
 	}
 	all, err := r.objects(r.URL.Query().Get(underParam.name), action)
 	if err != nil {
@@ -163,6 +166,16 @@ func (r *request) markWithheld(c Catalog, permitted, all map[string]string) erro
 // SecretsHeader with the value "include" asks GET /weir/v1/catalog for definitions with their passwords. A SQL client needs them,
 // because its queries connect to the tables from its own process.
 const SecretsHeader = "Weir-Secrets"
+
+// QueuedHeader, with any value, says that a SQL client knows queued materialized tables. One of release 0.5 does not, so it gets the
+// catalog only when they have joined their jobs.
+const QueuedHeader = "Weir-Queued-Tables"
+
+// TableQueue is a Cluster that queues materialized tables.
+type TableQueue interface {
+	// AwaitQueued has the tables that are queued now added to their jobs, and waits for that for a limited time.
+	AwaitQueued(ctx context.Context)
+}
 
 // connectsToTables reports whether a SQL client asks. A browser is known by Sec-Fetch-Dest, which a script cannot remove.
 func (r *request) connectsToTables() bool {

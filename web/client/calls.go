@@ -125,9 +125,9 @@ func (c *Client) ChangeKey(ctx context.Context, change web.KeyChange) (web.Keyri
 // Catalog is the tables, views and databases of SQL, as the texts of their definitions. It has at least those of
 // web.Catalog.ObjectsUnder: a cluster of an earlier release returns all.
 func (c *Client) Catalog(ctx context.Context, under string) (map[string]string, error) {
-	secrets := http.Header{web.SecretsHeader: {"include"}}
+	header := http.Header{web.SecretsHeader: {"include"}, web.QueuedHeader: {"known"}}
 	out, err := Call[web.ObjectList](ctx, c, Request{
-		Method: "GET", Path: root + "/catalog", Query: objectsUnder(under), Repeatable: true, header: secrets,
+		Method: "GET", Path: root + "/catalog", Query: objectsUnder(under), Repeatable: true, header: header,
 	})
 	return out.Objects, err
 }

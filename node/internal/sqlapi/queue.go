@@ -78,6 +78,30 @@ func (a *Cluster) hurryQueue(dataflow string) {
 	}
 }
 
+// queuePatience is how long AwaitQueued waits. A request has 30 s.
+const queuePatience = 20 * time.Second
+
+// AwaitQueued implements web.TableQueue.
+func (a *Cluster) AwaitQueued(ctx context.Context) {
+	objects, _ := a.Objects(a.Ctx) // the request then reports that failure
+	queued := map[string]*catalog.Entry{}
+	for key, text := range objects {
+		if e := catalog.Queued(key, text); e != nil && e.Materialized.Failure == "" {
+			queued[key] = e
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, queuePatience)
+	defer cancel()
+	_ = a.Poll(ctx, func() (bool, error) { // after that time, the client does without those tables
+		objects, err := a.Objects(a.Ctx)
+		maps.DeleteFunc(queued, func(key string, e *catalog.Entry) bool { return objects[key] != e.Text })
+		for _, e := range queued {
+			a.hurryQueue(e.Materialized.Queued)
+		}
+		return len(queued) == 0, err
+	})
+}
+
 func (a *Cluster) startBatches(spawn func(func())) {
 	var objects map[string]string
 	if a.Leading() == nil {

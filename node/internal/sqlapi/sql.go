@@ -86,6 +86,7 @@ var _ interface {
 	web.SQLReader
 	web.Preparer
 	web.TableReader
+	web.TableQueue
 } = (*Cluster)(nil)
 
 // sqlSession configures a session that runs in this process, with the rights of the user of ctx.
