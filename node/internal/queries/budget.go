@@ -23,6 +23,15 @@ const (
 // A small query runs even if the heap is full. Its work is limited too, because it may hold memory that nothing counts.
 const smallBytes, smallChecks = 4 << 20, 16
 
+// smallPlanChecks replaces smallChecks for Statement.Plan. The planner checks once for each SELECT, and a job may have hundreds of tables.
+const smallPlanChecks = 10_000
+
+// isSmall reports whether the query may continue on a full heap.
+func (q *Query) isSmall() bool {
+	checks := q.checks.Load()
+	return q.memory() <= smallBytes && (checks <= smallChecks || q.statement.Plan && checks <= smallPlanChecks)
+}
+
 // check returns an error if the query must end. The query's operators call it between batches, and before they allocate a large buffer.
 // unallocated is the size of that buffer, or 0.
 func (q *Query) check(unallocated int64) error {
@@ -36,8 +45,8 @@ func (q *Query) check(unallocated int64) error {
 	case overMemory || s.pool.OnDisk() > s.diskLimit.Load():
 		s.enforce()
 	}
-	small := q.checks.Add(1) <= smallChecks && q.memory() <= smallBytes
-	if q.ctx.Err() == nil && !small && !s.cfg.Fits(unallocated) {
+	q.checks.Add(1)
+	if q.ctx.Err() == nil && !q.isSmall() && !s.cfg.Fits(unallocated) {
 		q.fail(ErrMemory, nodeIsShort)
 	}
 	return context.Cause(q.ctx)
@@ -122,7 +131,8 @@ func (s *Supervisor) Shed(bytes int64, subscriptions bool) {
 	}
 	all, _ := s.ranked((*Query).memory)
 	for _, u := range all {
-		if bytes > 0 && (subscriptions || !u.query.statement.Subscription) {
+		spared := u.query.statement.Subscription && !subscriptions || u.query.statement.Plan && u.query.isSmall()
+		if bytes > 0 && !spared {
 			bytes -= u.bytes
 			u.query.fail(ErrMemory, nodeIsShort)
 		}

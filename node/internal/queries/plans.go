@@ -15,7 +15,7 @@ const planText = "PLAN"
 // PlanNewJob calls plan as a query of a user, for a job that the cluster has not accepted yet. Like any query, it fails if it is the
 // largest when the budget is exceeded.
 func (s *Supervisor) PlanNewJob(ctx context.Context, user string, plan func(*scratch.Pool) error) (err error) {
-	q, err := s.Begin(ctx, Statement{User: user, Text: planText, Urgent: true})
+	q, err := s.Begin(ctx, Statement{User: user, Text: planText, Plan: true})
 	if err != nil {
 		return err
 	}

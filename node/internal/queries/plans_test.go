@@ -39,3 +39,22 @@ func TestANewJobDoesNotWaitAndFailsIfItIsTheLargest(t *testing.T) {
 	}
 	expectEnd(t, query, nil)
 }
+
+// Dropping a table frees memory, but the job of the other tables must be planned first.
+func TestOnlyALargePlanFailsOnAFullHeap(t *testing.T) {
+	s := newSupervisor(t)
+	s.cfg.Fits = func(int64) bool { return false }
+	for bytes, want := range map[int64]error{mib: nil, 10 * mib: ErrMemory} {
+		err := s.PlanNewJob(t.Context(), "", func(pool *scratch.Pool) error {
+			err := holds(bytes)(pool)
+			s.Shed(100*mib, true)
+			for range 1000 {
+				err = errors.Join(err, pool.Check())
+			}
+			return err
+		})
+		if !errors.Is(err, want) {
+			t.Errorf("with %d bytes: got %v, want %v", bytes, err, want)
+		}
+	}
+}

@@ -221,7 +221,7 @@ func WhileWaiting(ctx context.Context, begin func() (end func())) context.Contex
 // AsSystem marks the statement of WithConnection as a query of the system catalogs.
 func AsSystem(ctx context.Context) context.Context {
 	st := StatementOf(ctx, "")
-	st.Urgent = true
+	st.System = true
 	return context.WithValue(ctx, connectionKey{}, st)
 }
 

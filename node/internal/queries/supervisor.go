@@ -73,8 +73,11 @@ type Statement struct {
 	Connection int
 	// Subscription says that the statement has no operators, and so need not wait for memory.
 	Subscription bool
-	// Urgent says that it does not wait: it plans a job, or reads the system catalogs, which users need to find and end other queries.
-	Urgent bool
+	// System says that it reads the system catalogs. It does not wait, because users need it to find and end other queries.
+	System bool
+	// Plan says that it only plans a job. It does not wait either, and runs on a full heap unless it is large: the job may be the one
+	// that continues without a dropped or failed table.
+	Plan bool
 }
 
 // watchEvery is the time between two samples of a query's state, which grows by some tens of megabytes in it at most.
@@ -124,7 +127,7 @@ const (
 // caller holds mu.
 //
 // A new query has hardly any measured memory, so without the estimates a burst of queries would all be admitted at
-// once. Subscriptions and urgent queries are always admitted.
+// once. Subscriptions, plans and queries of the system catalogs are always admitted.
 func (s *Supervisor) admit() {
 	start, now := min(startBytes, s.cfg.Memory/minStarts), time.Now()
 	used, idle := s.planned(start), int64(0)
@@ -141,7 +144,7 @@ func (s *Supervisor) admit() {
 	for _, q := range s.all {
 		switch {
 		case !q.waits:
-		case q.statement.Subscription || q.statement.Urgent:
+		case q.statement.Subscription || q.statement.System || q.statement.Plan:
 			q.admit()
 		case !s.paused && used+start <= s.cfg.Memory:
 			q.admit()

@@ -25,7 +25,7 @@ func (a *Cluster) queryAccess(ctx context.Context) queryAccess {
 // supervise begins a query of this user within the node's budget, for session.Config.Supervise. It may wait for memory.
 func (a queryAccess) supervise(ctx context.Context, text string, work session.Work) (session.Supervision, error) {
 	st := queries.StatementOf(ctx, text)
-	st.User, st.Subscription, st.Urgent = a.user.Name, work == session.Subscribing, st.Urgent || work == session.PlanningJob
+	st.User, st.Subscription, st.Plan = a.user.Name, work == session.Subscribing, work == session.PlanningJob
 	q, err := a.supervisor.Begin(ctx, st)
 	if err != nil {
 		return nil, err
