@@ -76,6 +76,8 @@ type Change struct {
 
 	// The remaining fields are cleared when the change ends. Claims are the catalog keys and other names that it reserves.
 	Claims []string `msgpack:"Claims"`
+	// Initial is a savepoint from which the new version of an upgrade may start; "" for none.
+	Initial string `msgpack:"Initial"`
 	// Programs are the digests of the uploads that its versions need.
 	Programs []string `msgpack:"Programs"`
 	// Unused pairs the jobs whose checkpoints are to be deleted with the tables that they have kept.
@@ -266,7 +268,7 @@ func (s *state) objectsAfter(writes []Setting) ([]Setting, error) {
 // closeChange releases the claims, programs and plan of a change that has ended. If more than MaxEndedChanges have
 // ended, it drops the oldest of the others.
 func (s *state) closeChange(c *Change) {
-	c.Claims, c.Programs, c.Unused, c.Plan = nil, nil, nil, ""
+	c.Claims, c.Programs, c.Unused, c.Plan, c.Initial = nil, nil, nil, "", ""
 	s.forgetOld()
 	if len(s.Changes)-len(s.openChanges()) > MaxEndedChanges {
 		i := slices.IndexFunc(s.Changes, func(other *Change) bool { return other.Ended != 0 && other != c })

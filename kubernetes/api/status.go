@@ -176,6 +176,8 @@ type Run struct {
 	// Change is its replacement by the leader, until that has ended. Declined is a version that the leader is not asked for again.
 	Change   *Change `json:"change,omitempty"`
 	Declined string  `json:"declined,omitempty"`
+	// Redeploy is the savepointRedeployNonce that one of the Heirs has served, if it has run.
+	Redeploy *int64 `json:"redeploy,omitempty"`
 	// Heirs are the jobs that a lost change may have started, the last first. Their state is newer than this job's.
 	Heirs []Run `json:"heirs,omitempty"`
 }

@@ -75,6 +75,34 @@ func TestChangesByTheLeader(t *testing.T) {
 	t.Log(job.events())
 }
 
+// All versions of the job have one history: it is resumed, and returns to a savepoint, although it deletes its checkpoints.
+func TestResumeAndRedeployByTheLeader(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	d := s.deployment("session", `state.savepoints.dir: $SHARED/savepoints,
+  execution.checkpointing.externalized-checkpoint-retention: DELETE_ON_CANCELLATION`, `taskManager: {maxReplicas: 1}`)
+	job := s.sessionJob("job", "session", `upgradeMode: last-state, `+numbers("out", "id"))
+	now := job.stable()
+	now = job.patch(`job: {` + numbers("out", "id + 0 * id") + `}`).resumed(now)
+	job.patch(`job: {state: suspended}`).awaitReason("Suspended", "")
+	job.patch(`job: {state: running}`).resumed(now)
+	s.checkNumbers("out")
+	now = job.patch(`job: {savepointTriggerNonce: 1}`).await("a savepoint", func(status *api.Status) bool {
+		return status.JobStatus.SavepointInfo.LastSavepoint.Location != ""
+	})
+	savepoint := now.JobStatus.SavepointInfo.LastSavepoint.Location
+	now = job.patch(`job: {savepointRedeployNonce: 1, initialSavepointPath: "` + savepoint + `"}`).resumed(now)
+	all, err := d.weir().Changes(s.ctx)
+	var got []string
+	for _, c := range all {
+		got = append(got, fmt.Sprintf("%d %s %s %s", c.Version, c.Kind, c.Mode, c.Phase))
+	}
+	const want = "4 upgrade stateless done, 3 resume  done, 2 upgrade savepoint done"
+	if strings.Join(got, ", ") != want || now.JobStatus.UpgradeSavepointPath != savepoint {
+		t.Errorf("the job has started from %s after the changes %q: %v", now.JobStatus.UpgradeSavepointPath, got, err)
+	}
+}
+
 func TestUpgradeOnRelease05(t *testing.T) {
 	released := os.Getenv("WEIR_TEST_KUBERNETES") + "/weir-0.5"
 	if _, err := os.Stat(released); err != nil {

@@ -182,6 +182,41 @@ func TestInitialSavepointAppliesToAChange(t *testing.T) {
 	}
 }
 
+func TestSavepointOfTheScriptAppliesToAChange(t *testing.T) {
+	for _, mode := range []string{"savepoint", "last-state", "stateless"} {
+		w := newWorld(t, `upgradeMode: `+mode)
+		w.knowsChanges, w.scriptSavepoint = true, "/initial"
+		w.apply(`job: {args: [version=restarts]}`)
+		w.idle(5)
+		w.beginChange("2")
+		if w.await("Stable"); w.last().from != "/initial" {
+			t.Errorf("%s: the job has begun from %q", mode, w.last().from)
+		}
+	}
+}
+
+// The new version gets checkpoints while the operator is away, and the cluster is lost.
+func TestInitialSavepointOfALostChangeIsUsedOnce(t *testing.T) {
+	check := func(w *world, edit string) {
+		w.beginChange("2")
+		w.absent(20)
+		w.replaceCluster()
+		w.apply(edit)
+		if w.await("Stable"); len(w.jobs) != 3 || w.last().began != w.jobs[1].count {
+			t.Errorf("job %d has begun at %d (%s), and the second had reached %d", len(w.jobs), w.last().began, w.last().from, w.jobs[1].count)
+		}
+	}
+	w := leaderWorld(t)
+	w.apply(`job: {initialSavepointPath: /initial, savepointRedeployNonce: 1}`)
+	check(w, `job: {args: [version=3]}`)
+
+	w = newWorld(t, `initialSavepointPath: /initial, upgradeMode: stateless`)
+	w.knowsChanges = true
+	w.apply(`job: {args: [version=restarts]}`)
+	w.idle(5)
+	check(w, ``)
+}
+
 // Whatever happens meanwhile, the job returns to the savepoint exactly once.
 func TestRedeploymentIsAChange(t *testing.T) {
 	for name, disturb := range map[string]func(*world){

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -70,10 +71,11 @@ func (p *Pass) delegate(old *view, prepared web.Prepared) error {
 	next := p.newRun(p.Fleet.Cluster(old.Cluster), prepared, key)
 	old.Change = &api.Change{ID: key, Own: true, Mode: p.changeMode(old), NoRollback: !p.leaderRollsBack(old), Next: *next}
 	change := old.Change
+	if p.startsAnew(old) {
+		change.Initial = new(cmp.Or(p.Plan.InitialSavepoint, prepared.Submission.FromSavepoint)) // a script may name its own
+	}
 	if p.redeploys() {
-		change.Initial, change.Redeploy = new(p.Plan.InitialSavepoint), p.Plan.RedeployNonce
-	} else if change.Mode != api.Savepoint && p.awaitsFirstState(old.Run) {
-		change.Initial = new(p.Plan.InitialSavepoint)
+		change.Redeploy = p.Plan.RedeployNonce
 	}
 	change.NoCheckpoint = change.Mode == api.LastState && change.Redeploy == nil && p.rejects(old)
 	p.Event(false, changeEvent, fmt.Sprintf("asking the leader to replace job %s by job %s, in change %s", old.ID, next.ID, key))
@@ -93,7 +95,11 @@ func (p *Pass) request(old *view) error {
 	if p.withdraws(change) {
 		return p.abandonChange(old.Run)
 	}
-	prepared, preparation, err := p.prepare(c, p.stateAfter(old), false)
+	from := p.stateAfter(old)
+	if change.Initial != nil { // the request stays the same, although the old version may have got a checkpoint
+		from = nil
+	}
+	prepared, preparation, err := p.prepare(c, from, false)
 	if err != nil {
 		return err
 	}

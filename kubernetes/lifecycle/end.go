@@ -56,7 +56,7 @@ func (p *Pass) replace(ctx context.Context, old *view) error {
 // stateAfter returns the state with which the successor of old is compared; nil for initialSavepointPath.
 func (p *Pass) stateAfter(old *view) *api.Restore {
 	switch {
-	case p.redeploys():
+	case p.startsAnew(old):
 		return nil
 	case p.discards(old.Version), p.stranded(old.Run):
 		return &api.Restore{}
@@ -80,9 +80,10 @@ func (v *view) works() bool {
 	return slices.Contains([]string{"RUNNING", "STOPPING", "DRAINING", "COMMITTING"}, v.State)
 }
 
-// awaitsFirstState reports whether no job of the resource has had a checkpoint, so that initialSavepointPath still applies.
-func (p *Pass) awaitsFirstState(run *api.Run) bool {
-	return run.Checkpoint == 0 && p.record().Restore == nil
+// startsAnew reports whether initialSavepointPath applies to the successor of old: in a redeployment, and as long as no job of the resource
+// has had a checkpoint, unless old will stop with a savepoint.
+func (p *Pass) startsAnew(old *view) bool {
+	return p.redeploys() || old.Checkpoint == 0 && p.record().Restore == nil && p.changeMode(old) != api.Savepoint
 }
 
 // endMode chooses how to end a job.

@@ -127,6 +127,11 @@ func (p *Pass) findHeir(ctx context.Context, c Cluster, slot **api.Run) error {
 // they may have left checkpoints that are newer than those of run (see newestRestore).
 func loseChange(run *api.Run) {
 	run.Heirs = heirsOf(run)
+	for i, heir := range run.Heirs {
+		if heir.Version == run.Change.Next.Version {
+			run.Heirs[i].Redeploy = run.Change.Redeploy
+		}
+	}
 	if run.Change.Mode == api.Stateless {
 		run.Ending = api.Stateless
 	}

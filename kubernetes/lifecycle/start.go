@@ -53,17 +53,12 @@ func (p *Pass) discards(version string) bool {
 func (p *Pass) inherit(ctx context.Context) error {
 	r := p.record()
 	run, empty := r.Run, &api.Restore{Version: p.Plan.Version}
+	if err := p.noticeRedeployment(ctx, run); err != nil {
+		return err
+	}
 	switch {
 	case p.redeploys():
-		var heirs []api.Run // a lost change may have served the nonce already
-		if run != nil {
-			heirs = slices.DeleteFunc(slices.Clone(run.Heirs), func(heir api.Run) bool { return heir.Version != p.Plan.Version })
-		}
-		newest, err := p.newestRestore(ctx, heirs)
-		if err != nil {
-			return err
-		}
-		r.Restore, r.RedeployNonce = newest, p.Plan.RedeployNonce
+		r.Restore, r.RedeployNonce = nil, p.Plan.RedeployNonce
 	case run == nil:
 		if r.Restore != nil && p.discards(r.Restore.Version) {
 			r.Restore = empty
@@ -78,7 +73,7 @@ func (p *Pass) inherit(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if run.Checkpoint > 0 || r.Restore != nil { // until then, initialSavepointPath applies
+		if run.Checkpoint > 0 || r.Restore != nil || newest != nil { // until then, initialSavepointPath applies
 			r.Restore = cmp.Or(newest, empty)
 		}
 	default:
@@ -96,6 +91,19 @@ func (p *Pass) inherit(ctx context.Context) error {
 	}
 	r.Run = nil
 	return nil
+}
+
+// noticeRedeployment marks savepointRedeployNonce as served if a lost change of run has started a job for it, which has left a checkpoint.
+func (p *Pass) noticeRedeployment(ctx context.Context, run *api.Run) error {
+	if run == nil || !p.redeploys() {
+		return nil
+	}
+	heirs := slices.DeleteFunc(slices.Clone(run.Heirs), func(heir api.Run) bool { return triggered(p.Plan.RedeployNonce, heir.Redeploy) })
+	newest, err := p.newestRestore(ctx, heirs)
+	if newest != nil {
+		p.record().Restore, p.record().RedeployNonce = newest, p.Plan.RedeployNonce
+	}
+	return err
 }
 
 // stranded reports whether a job's checkpoints are inside a pod that its successor does not run in.

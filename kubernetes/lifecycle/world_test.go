@@ -39,15 +39,16 @@ type world struct {
 	jobs  []*fakeJob
 	files map[string]snapshot // by location
 	// What the cluster is like.
-	interval       int64
-	deleteOnCancel bool
-	commits        bool
-	stopFails      bool
-	loseSubmission bool
-	overlapAllowed bool
-	deleting       bool
-	wasSuspended   bool
-	discards       bool // upgrades are stateless
+	interval        int64
+	deleteOnCancel  bool
+	commits         bool
+	stopFails       bool
+	loseSubmission  bool
+	overlapAllowed  bool
+	deleting        bool
+	wasSuspended    bool
+	discards        bool   // upgrades are stateless
+	scriptSavepoint string // that the job itself names
 
 	// effects counts the moments before and after each write and request. At number crashAt the operator dies.
 	effects, crashAt int
@@ -234,7 +235,7 @@ func (w *world) Slots(context.Context) (web.Slots, error) { return web.Slots{Tot
 
 func (w *world) Prepare(_ context.Context, p web.Preparation) (web.Prepared, error) {
 	out := web.Prepared{Submission: p.Submission}
-	out.Submission.FromSavepoint = ""
+	out.Submission.FromSavepoint = w.scriptSavepoint
 	if p.Submission.Params["version"] == "commits" && p.FindCommitters {
 		out.Committers = []string{"out"}
 	}

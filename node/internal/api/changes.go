@@ -119,6 +119,9 @@ func (a *changes) begin(ctx context.Context, asked web.ChangeRequest, digest str
 	}
 	return a.api.withSubmission(ctx, *asked.Next, func(resolved web.Submission, next leader.Submission) error {
 		r.Next = &next
+		if asked.Initial != nil && planRestores(resolved, *asked.Initial) {
+			r.Plan.Initial = new("")
+		}
 		if err := a.checkState(ctx, resolved, &r); err != nil {
 			return err
 		}

@@ -42,10 +42,15 @@ func plannedFrom(asked, resolved web.Submission) *web.Submission {
 	return &asked
 }
 
+// planRestores reports whether s is the job of a jar, whose plan itself restores this savepoint of Flink.
+func planRestores(s web.Submission, savepoint string) bool {
+	return s.Program == registry.Jar && savepoint == jars.FlinkSavepoint(s.Params[registry.JarPlan])
+}
+
 // resolveJar replaces the submission of an uploaded jar by that of its job, and leaves others as they are.
 func (a *submissions) resolveJar(ctx context.Context, s web.Submission) (web.Submission, error) {
-	if s.Program == registry.Jar && s.FromSavepoint == jars.FlinkSavepoint(s.Params[registry.JarPlan]) {
-		s.FromSavepoint = "" // the plan restores it
+	if planRestores(s, s.FromSavepoint) {
+		s.FromSavepoint = ""
 	}
 	e, err := a.host.Library.Get(s.Executable)
 	if err != nil && !errors.Is(err, programs.ErrNotFound) { // the submission reports a missing executable

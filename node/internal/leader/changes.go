@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/metadata"
@@ -294,7 +295,7 @@ func (c *Changes) checkLeftState(x *metadata.Change, j metadata.Job) error {
 	switch {
 	case j.State == scheduler.Finished.String():
 		return web.Conflictf("job %s has finished, so a new version would have no input: start that as a new job", j.ID)
-	case !KeepsCheckpoints(j):
+	case !KeepsCheckpoints(j) && !c.hasCheckpoint(j):
 		return web.Conflictf("job %s has deleted its checkpoints when it was cancelled: start the new version as a new job", j.ID)
 	}
 	for _, later := range c.meta.Records.JobsIf(func(other *metadata.Job) bool { return len(other.Checkpoints) > 0 }) {
@@ -303,6 +304,12 @@ func (c *Changes) checkLeftState(x *metadata.Change, j metadata.Job) error {
 		}
 	}
 	return nil
+}
+
+// hasCheckpoint reports whether the store has a checkpoint of j. A change that has failed leaves one, whatever the job's retention says.
+func (c *Changes) hasCheckpoint(j metadata.Job) bool {
+	ids, _ := checkpoint.Latest(c.loader.storage.Store, JobDir(j.ID)) // the upgrade is then refused
+	return len(ids) > 0
 }
 
 // checkVersion builds the job record of the new version as a trial, so that an invalid version is refused before the
@@ -316,7 +323,7 @@ func (c *Changes) checkVersion(first *metadata.PutChange, s *Submission, p *Chan
 		return err
 	}
 	if p.Initial != nil { // the user's right to its state has just been checked
-		p.Initial = &j.Restore
+		p.Initial, first.Change.Initial = &j.Restore, j.Restore
 	}
 	x := &first.Change
 	x.Subject, x.Version = cmp.Or(x.Subject, registry.ShownName(j)), max(OptionsOf(j).Version, 1)

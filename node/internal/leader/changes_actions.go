@@ -89,6 +89,7 @@ func (r *changeRun) advance(a change.Action) (err error) {
 	case change.Restart:
 		err = r.restart(s, a.Job)
 	case change.Finish:
+		r.deleteCancelled(&s.Change)
 		s.Change.Warnings = slices.Concat(s.Change.Warnings, r.awaitDeletions(s.Change.Unused), r.cleanUp(&s.Change))
 	default:
 	}

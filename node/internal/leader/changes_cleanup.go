@@ -91,14 +91,13 @@ func (r *changeRun) release(c *metadata.Change) {
 			r.Log.Warn("the files of a job that was rolled back remain in the store", "job", c.Next, "error", err)
 		}
 	}
-	r.deleteCancelled(c)
 	if r.meta.keys != nil && len(c.Claims) > 0 {
 		r.meta.resealCatalog(r.term)
 	}
 }
 
 // deleteCancelled deletes the checkpoint that an upgrade has kept of an old version which is set to delete its checkpoints. That checkpoint
-// stays if it is the only state of the new version.
+// stays if it is the only state of the new version. The change is still open, so the next leader repeats the work.
 func (r *changeRun) deleteCancelled(c *metadata.Change) {
 	if c.Kind != metadata.ChangeUpgrade || !c.Cancels() || c.Phase != metadata.PhaseDone {
 		return

@@ -153,6 +153,7 @@ func (o *Owners) DeleteUnused(place string, remove func() error) error {
 // a rollback starts from that of an old version. A new version that has one while it is rolled back must run again.
 func (o *Owners) cancelledVersions() (all Uses) {
 	for _, c := range o.meta.Records.OpenChanges() {
+		all = append(all, o.initialUse(&c)...)
 		var cancelled []flow.JobID
 		if c.Phase == metadata.PhaseRollingBack {
 			cancelled = append(cancelled, c.Next)
@@ -168,6 +169,15 @@ func (o *Owners) cancelledVersions() (all Uses) {
 		}
 	}
 	return all
+}
+
+// initialUse returns the use of the initial savepoint of an open change, if it has one.
+func (o *Owners) initialUse(c *metadata.Change) Uses {
+	if c.Initial == "" {
+		return nil
+	}
+	place, _ := canonical(o.Set.CheckpointDir, c.Initial) // a deletion cannot resolve that path either
+	return Uses{{place, "a change of " + c.Subject + " starts from there: try again when it has ended"}}
 }
 
 // Remove deletes the directory of a job that has ended, or a savepoint. The error is a Use if somebody needs it.
@@ -205,6 +215,7 @@ func (o *Owners) changeUses() (all Uses) {
 			continue
 		}
 		why := fmt.Sprintf("a change of %s is in progress, and may resume from there: try again when it has ended", c.Subject)
+		all = append(all, o.initialUse(&c)...)
 		for _, id := range c.Jobs() {
 			all = append(all, Use{JobDir(id), why})
 			j, _ := o.meta.Records.Job(id)
