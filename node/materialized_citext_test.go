@@ -80,5 +80,20 @@ func TestAnUnknownLabelOfAnEnum(t *testing.T) {
 	f.exec("ALTER TYPE level ADD VALUE 'new'")
 	f.after("UPDATE d.t SET e = 'new'")
 	f.s.expect("SELECT count(*) FROM m0 WHERE e = 'new'", "1")
-	f.hasWarned(`"new" was no label of the enum level`)
+
+	// The source decides about a label that the table does not know, also in a lookup and through another table.
+	f.s.expect("CREATE MATERIALIZED VIEW counts AS SELECT e, count(*) AS n FROM m0 GROUP BY e; CREATE INDEX by_e ON m0 (e)", "")
+	f.s.await("SELECT n FROM counts WHERE e = 'new'", "1")
+	for _, query := range []string{
+		"SELECT count(*) FROM m0 WHERE e = 'no'", "SELECT id FROM m0 WHERE e = 'no'", "SELECT n FROM counts WHERE e = 'no'",
+		"SELECT n FROM counts WHERE e IN ('new', 'no')", "CREATE MATERIALIZED VIEW v AS SELECT n FROM counts WHERE e <> 'no'",
+	} {
+		f.s.expect(query, "!"+invalid)
+	}
+	err = f.s.QueryRow(t.Context(), "SELECT n FROM counts WHERE e = $1", "no").Scan(&n)
+	if err == nil || !strings.Contains(err.Error(), invalid) {
+		t.Errorf("a lookup with a parameter: %d, %v", n, err)
+	}
+	f.exec("ALTER TYPE level ADD VALUE 'no'")
+	f.s.expect("SELECT n FROM counts WHERE e = 'no'", "")
 }

@@ -282,7 +282,7 @@ func (l *Lookup) keyValue(x ast.Expr, c int, argument argumentFunc) (v types.Val
 		return nil, err
 	}
 	text, isText := v.(string)
-	if isText && !l.sourceType(c).Matches(text) {
+	if isText && (!l.sourceType(c).Matches(text) || l.dialect && l.session.doubtsLabel(l.sourceType(c), text)) {
 		return nil, nil
 	}
 	return v, nil

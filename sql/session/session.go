@@ -162,6 +162,7 @@ type Session struct {
 	refreshes     bool                   // the job that is being planned may be that of a materialized table
 	reading       reading
 	readable      []string                                    // in Replay: the materialized tables that the job may read
+	laterLabels   map[laterLabel]bool                         // see labels.go
 	definitions   map[string]definition                       // of lookups, by the names that they were written with
 	parameterType func(*ast.Parameter, types.Type) types.Type // during Describe
 }
@@ -178,6 +179,7 @@ func New(c Config) *Session {
 		c.Started = func(string, bool) {}
 	}
 	s := &Session{config: c, Settings: Settings{}, initial: maps.Clone(c.Settings), snapshots: snapshots{}, pins: map[string]*pin{}}
+	s.laterLabels = map[laterLabel]bool{}
 	s.definitions, s.unpinned = map[string]definition{}, map[string]bool{}
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
@@ -202,7 +204,7 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.SharedCapture = s.flow != nil && s.flow.Captures
 	if s.checksTypes {
 		set.SourceTypes, set.NarrowScans = s.sourceTypes, s.use == useOther
-		set.WarnOfSource = s.warn
+		set.WarnOfSource, set.LacksLabel = s.warn, s.lacksLabel
 	} else if err == nil {
 		set.StoredTypes, err = s.Settings.storedTypes()
 	}

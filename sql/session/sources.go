@@ -28,6 +28,9 @@ const inspectPatience = 10 * time.Second
 type sourceAnswers struct {
 	types  map[string]map[string]*plan.SourceType
 	silent map[string]bool // they are not asked again
+	// materialized has the paths of the materialized tables that the statement reads, and enums the answers of their sources by table.
+	materialized [][]string
+	enums        map[string]map[string]*plan.SourceType
 	// trustsDeclared says that the query is in Flink's dialect, to which a declared STRING is just that.
 	trustsDeclared bool
 	// attached says that an attached table was among them.
@@ -83,7 +86,7 @@ func (s *Session) sourceTypes(r *plan.Relation) map[string]*plan.SourceType {
 	m, _ := catalog.MaterializedOf(r.Table) // its connector was made of it
 	source, isSource := r.Connector.(plan.Inspector)
 	if m != nil {
-		found = m.SourceTypes
+		found, s.sources.materialized = m.SourceTypes, append(s.sources.materialized, r.Path)
 	} else if isSource {
 		attached, _ := s.Catalog.Attached(r.Path[0]) // the table was found there
 		if attached == nil && (s.sources.trustsDeclared || catalog.OptionOf(r.Table.Options, "connector") != "postgres-cdc") {

@@ -32,6 +32,7 @@ type typeCheck struct {
 	casts    bool                              // the query has a cast to a type of the source, or an operator of one
 
 	currentEnums []*contract.SourceType // those whose labels have just come from their source
+	lacksLabel   func(t *contract.SourceType, label string) (lacks, known bool)
 
 	inserted []*logical.Node // the result of the query of each INSERT
 
@@ -92,6 +93,7 @@ func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field
 		}
 	}
 	c.active, c.dialect, c.warn = c.active || len(known) > 0, &p.dialect, p.Settings.WarnOfSource
+	c.lacksLabel = p.Settings.LacksLabel
 }
 
 // StoredTypes returns the contract.Settings.StoredTypes of the latest plan; nil if that does not depend on them.

@@ -38,6 +38,9 @@ type Settings struct {
 	StoredTypes []map[string]*SourceType
 	// WarnOfSource reports a result that may differ from the source's. It may be nil. No key sets it.
 	WarnOfSource func(text string)
+	// LacksLabel reports whether the source of an enum, which a materialized table has stored, confirms that it has no such label now.
+	// known is false if the source cannot be asked. It may be nil. No key sets it.
+	LacksLabel func(t *SourceType, label string) (lacks, known bool)
 	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.
 	Pool *scratch.Pool
 	// SmallConstants is expr.Env.SmallConstants. It must be false for a job that other processes plan too. No key sets it.
