@@ -72,3 +72,36 @@ func TestAnOuterJoinOnTheClock(t *testing.T) {
 		s.await(all, "0|1 1|2 -b a-a b-")
 	})
 }
+
+// Columns that are computed from the clock advance without a change of their rows. A stamp does not.
+func TestColumnsFollowTheClock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs for minutes of virtual time")
+	}
+	bubble.Test(t, func(t *testing.T) {
+		start := time.Now().UTC().Truncate(time.Hour).Add(time.Hour)
+		wait.Elapse(time.Until(start.Add(40 * time.Second))) // the test begins shortly before a known minute
+		s := pgConnect(t, startPostgresNode(t, 4), "dbname=postgres")
+		dir := createFeed(s)
+		addInput(t, dir, "1", "a,30\nb,50\n")
+		s.expect(fmt.Sprintf(`SET 'parallelism.default' = '2'; CREATE MATERIALIZED VIEW due AS
+				SELECT g, '%s'::timestamptz + sum(n) * interval '1 s' AS ts FROM feed GROUP BY g;
+			CREATE MATERIALIZED VIEW minutes AS SELECT g, extract(minute FROM now())::int AS m FROM due;
+			CREATE MATERIALIZED VIEW late AS SELECT ts < now() AS late, count(*) AS n FROM due GROUP BY 1;
+			CREATE MATERIALIZED VIEW ages AS WITH p AS (SELECT now() AS t) SELECT sum(floor(extract(epoch FROM t - ts) / 20))::int FROM due, p;
+			CREATE MATERIALIZED VIEW stamped AS SELECT g, now() AS t FROM due;
+			CREATE MATERIALIZED VIEW fixed AS SELECT 4 + count(*) FROM generate_series(0, extract(minute FROM now())::int);
+			SET 'table.exec.join-clock' = 'false';
+			CREATE MATERIALIZED VIEW frozen AS SELECT g, extract(minute FROM now())::int AS m FROM due`, start.Format(time.RFC3339)), "")
+		const all = "SELECT * FROM minutes ORDER BY g; SELECT * FROM late ORDER BY 1; SELECT * FROM ages; SELECT * FROM fixed"
+		s.await(all, "a|0 b|0 f|1 t|1 -1 5") // a is late already, although its time is after the start of the minute
+		s.await(all, "a|1 b|1 t|2 1 6")
+		s.expect("SELECT max(m) FROM frozen; SELECT max(extract(minute FROM t))::int FROM stamped", "0 0")
+		addInput(t, dir, "2", "a,60\n")
+		s.await(all, "a|1 b|1 f|1 t|1 -2 6")
+		s.expect("ALTER MATERIALIZED TABLE due SUSPEND", "")
+		wait.Elapse(time.Until(start.Add(2 * time.Minute))) // a minute begins while the job is stopped
+		s.expect("ALTER MATERIALIZED TABLE due RESUME", "")
+		s.await(all, "a|2 b|2 t|2 4 7")
+	})
+}

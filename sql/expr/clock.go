@@ -52,6 +52,19 @@ func AtTime(e, millis Expr) Expr {
 	})
 }
 
+// Ticking returns e with the same value, but each reading of the clock takes tick as an argument that it ignores. A plan therefore keeps
+// the input that has tick, and computes e again when that changes.
+func Ticking(e, tick Expr) Expr {
+	return Rewrite(e, func(x Expr) Expr {
+		if !IsClock(x) {
+			return nil
+		}
+		ticking := *x.(*Call)
+		ticking.Args, ticking.compile = []Expr{tick}, func(_ *Call, _ []Kernel, env *Env) Kernel { return Compile(x, env) }
+		return &ticking
+	})
+}
+
 // Trend says how the value of an expression for one row may change as time passes. FALSE is below NULL, which is below TRUE.
 //
 // A change of the time zone's offset, and adding months to the last days of a month, can set a value back for a while. They are ignored.

@@ -145,7 +145,7 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 	if m.Start, err = catalog.StartOf(st, time.Now()); err != nil {
 		return err
 	}
-	q, err := s.planNewQuery(&m, st.Table.As)
+	q, err := s.planFollowingClock(&m, st.Table.As)
 	if err != nil {
 		return err
 	}

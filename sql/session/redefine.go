@@ -35,7 +35,7 @@ func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer,
 func (s *Session) redefined(old *catalog.Entry, def ast.CreateTable, start *catalog.Start, script string) (
 	_ *catalog.Entry, shares bool, _ error) {
 	m := *old.Materialized
-	q, err := s.planNewQuery(&m, def.As)
+	q, err := s.planFollowingClock(&m, def.As)
 	if err == nil {
 		err = s.checkMaintained(q, m.Full, def.As)
 	}

@@ -2,6 +2,7 @@ package bind
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,8 @@ type Binder struct {
 	mode     func(history bool) logical.Mode
 	last     *pass     // the latest pass
 	now      time.Time // see pass.now
+	// ticksStamps is logical.Planner.TicksStamps.
+	ticksStamps bool
 }
 
 // New returns a binder. mode is asked for the Mode of a job that does, or does not, read the history of a table.
@@ -34,7 +37,8 @@ func New(c contract.Catalog, s contract.Settings, mode func(history bool) logica
 // restart begins a pass that reads the columns which are known to be needed.
 func (b *Binder) restart(n needs) {
 	b.last = &pass{
-		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history)}, catalog: b.catalog, withHistory: b.mode(true), needs: n,
+		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history), TicksStamps: b.ticksStamps},
+		catalog: b.catalog, withHistory: b.mode(true), needs: n,
 		scans: map[string]*logical.Node{}, planned: map[string]*sharedPlan{}, logs: map[string]map[string]*ast.CreateTable{},
 		joinOperands: map[*ast.TableRef]bool{}, now: b.now,
 		needDomain: map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
@@ -42,24 +46,27 @@ func (b *Binder) restart(n needs) {
 	}
 }
 
-// bind calls once for each pass over statements that end with q.
+// bind calls once for each pass over statements that end with q. once returns their plans.
 //
 // A pass is repeated if a view has named more columns, so that each table is read by one scan, or if the job turns out
 // to read the history of a table. The names cannot be collected ahead of binding: a view of which nothing is named so
 // far keeps its first column, so released plans depend on the order in which the binder meets views.
-func (b *Binder) bind(q *ast.Query, once func(p *pass) error) error {
+func (b *Binder) bind(q *ast.Query, once func(p *pass) ([]*logical.Node, error)) error {
 	b.last.needs.of(q, !b.settings.PrunesUnderStar || !HasPrunableStar(q))
 	for {
 		n := b.last.needs
 		known := len(n.names)
 		b.restart(n)
-		err := once(b.last)
+		roots, err := once(b.last)
 		switch now := b.last.needs; {
 		case now.history != n.history:
 		case err != nil: // with all columns the error can say more, and a field of a ROW is found by its name alone
 			b.restart(needs{all: true, history: now.history, onlyVitalOrders: now.onlyVitalOrders})
 			b.last.complete = true
-			return once(b.last)
+			_, err = once(b.last)
+			return err
+		case b.last.JoinsClock() && !b.ticksStamps && slices.ContainsFunc(roots, logical.Ages):
+			b.ticksStamps = true
 		case now.all == n.all && len(now.names) == known:
 			return nil
 		}
@@ -83,13 +90,13 @@ func (b *Binder) Query(q *ast.Query) (*logical.Node, error) {
 }
 
 func (b *Binder) query(q *ast.Query) (n *logical.Node, _ error) {
-	err := b.bind(q, func(p *pass) error {
+	err := b.bind(q, func(p *pass) ([]*logical.Node, error) {
 		p.forClient = q.RepeatsNames
 		r, err := p.query(q, nil, orderOfFinal)
 		if err == nil {
 			n = p.whole(r)
 		}
-		return err
+		return []*logical.Node{n}, err
 	})
 	if err != nil {
 		return nil, err
@@ -101,13 +108,13 @@ func (b *Binder) query(q *ast.Query) (n *logical.Node, _ error) {
 // the plans share their common parts.
 func (b *Binder) Inserts(all []*ast.Insert) ([]*logical.Node, error) {
 	sinks := make([]*logical.Node, len(all))
-	err := b.bind(all[len(all)-1].Query, func(p *pass) (err error) {
+	err := b.bind(all[len(all)-1].Query, func(p *pass) (_ []*logical.Node, err error) {
 		for k, i := range all {
 			if sinks[k], err = p.insert(i); err != nil {
-				return err
+				return nil, err
 			}
 		}
-		return nil
+		return sinks, nil
 	})
 	if err != nil {
 		return nil, err

@@ -46,7 +46,7 @@ func (p *Planner) calcFilter(in *Node, conditions []Bound) *Node {
 	if len(conditions) == 0 {
 		return in
 	}
-	if joined, timed := p.joinClock(in, conditions); joined != in {
+	if joined, timed := p.joinClock(in, conditions, false); joined != in {
 		return p.Pick(p.calcFilter(joined, timed), UpTo(len(in.Columns)))
 	}
 	var text []string
@@ -70,7 +70,7 @@ func (p *Planner) Where(in *Node, conditions ...expr.Expr) *Node {
 
 // Project computes new columns.
 func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
-	in, columns = p.joinClock(in, columns)
+	in, columns = p.joinClock(in, columns, true)
 	n := &Node{Kind: KindCalc, Inputs: []*Node{in}, Columns: fields, Updating: in.Updating}
 	through := make([]int, len(columns))
 	same := len(columns) == len(in.Columns)

@@ -21,6 +21,10 @@ import (
 // Replacing the row is expensive, so it is replaced only when a watched expression changes. Those are the largest parts
 // of the query's expressions that depend on the time alone. For date_trunc('day', now()), the row is replaced once a
 // day.
+//
+// A result column such as now() - placed changes all the time. It keeps reading the real clock, so that a new row never has a negative age,
+// and the join only computes it again each minute (expr.Ticking). A column that depends on the clock alone, such as now() AS loaded, is a
+// stamp: it tells when its row was computed, and is left as it is unless the query combines it with the values of a row.
 
 var clockField = Field{Name: "$clock", Type: types.Type{Kind: types.BigInt, NotNull: true}}
 
@@ -29,8 +33,8 @@ func (p *Planner) JoinsClock() bool { return p.Settings.JoinsClock && !p.Setting
 
 // joinClock joins in with the clock table, which adds a column with the time. It returns that join, and the expressions
 // rewritten to read the column wherever that gives the same value as the clock. If no expression can be rewritten, it
-// returns its arguments.
-func (p *Planner) joinClock(in *Node, all []Bound) (*Node, []Bound) {
+// returns its arguments. areColumns says that the expressions are those of a projection.
+func (p *Planner) joinClock(in *Node, all []Bound, areColumns bool) (*Node, []Bound) {
 	if !p.JoinsClock() || slices.ContainsFunc(in.Columns, func(f Field) bool { return f.Time != NoTime }) { // a join ends time attributes
 		return in, all
 	}
@@ -44,6 +48,9 @@ func (p *Planner) joinClock(in *Node, all []Bound) (*Node, []Bound) {
 			}
 			return nil
 		})
+		if areColumns && (p.TicksStamps || len(expr.Columns(b.X)) > 0) {
+			x = expr.Ticking(x, now)
+		}
 		if x != b.X {
 			joined[i], watched = boundOver(fields, x)[0], append(watched, functionsOf(now, x)...)
 		}
@@ -52,6 +59,22 @@ func (p *Planner) joinClock(in *Node, all []Bound) (*Node, []Bound) {
 		return in, all
 	}
 	return p.Join(in, p.clockTable(now, withoutRepeats(watched)), JoinOp{Kind: Inner}, make([]flow.Time, 2)), joined
+}
+
+// Ages reports whether a plan computes a column that becomes outdated as time passes, and is not a stamp.
+func Ages(top *Node) bool {
+	derived := map[*Node][]string{}
+	return slices.ContainsFunc(InputsFirst(top), func(n *Node) bool {
+		var in []string
+		for _, input := range n.Inputs {
+			in = append(in, derived[input]...)
+		}
+		derived[n] = clockColumns(n, in)
+		return n.IsProjection() && slices.ContainsFunc(n.Projection(), func(x expr.Expr) bool {
+			readsRow := slices.ContainsFunc(expr.Columns(x), func(c int) bool { return in[c] == "" })
+			return readsRow && ClockIn(x, in) != "" || !expr.Walk(x, func(x expr.Expr) bool { return !postgres.TruncatesClock(x) })
+		})
+	})
 }
 
 // functionsOf returns the largest parts of x that depend on the column only, and on nothing else.

@@ -14,6 +14,8 @@ import (
 type Planner struct {
 	Settings contract.Settings
 	Mode     Mode
+	// TicksStamps says that the join with the clock also renews columns such as now() AS t: see clocktable.go.
+	TicksStamps bool
 	// IgnoredHints are the hints that have no effect.
 	IgnoredHints []contract.IgnoredHint
 	// IgnoredClauses has the reason for each clause that has no effect.
