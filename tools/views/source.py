@@ -30,12 +30,17 @@ END $$
 """
 
 
+class SourceError(Exception):
+    """PostgreSQL cannot store the rows or compute the views, and other rows would not help."""
+
+
 class Source:
     def __init__(self, schema: Schema, views: list[Object]) -> None:
         self.schema, self.db = schema, schema.db
         self.current: dict[Object, Result] = {}  # the answers after the last commit
         self.db.execute("SET session_replication_role = replica")  # disables triggers and foreign keys
         self.db.execute("SET enable_nestloop = off")  # the tables have no statistics
+        self.db.execute("SET statement_timeout = '20s'")  # a recursive view may never end on generated rows
         self.db.execute(TRY_EACH)
         for o in schema.closure(views):
             if o.is_table:
@@ -65,10 +70,13 @@ class Source:
 
     def apply(self, statements: list[str], views: list[Object]) -> None:
         """Commits the statements, except those after which PostgreSQL cannot compute one of the views."""
-        with suppress(*UNCOMPUTABLE), self.db.transaction():
-            self.db.execute("SELECT pg_temp.try_each(%s)", [statements])
-            self.current = self.answers(views)
-            return
+        try:
+            with suppress(*UNCOMPUTABLE), self.db.transaction():
+                self.db.execute("SELECT pg_temp.try_each(%s)", [statements])
+                self.current = self.answers(views)
+                return
+        except psycopg.Error as error:
+            raise SourceError(error.diag.message_primary) from error
         if half := len(statements) // 2:
             self.apply(statements[:half], views)
             self.apply(statements[half:], views)

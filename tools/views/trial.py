@@ -8,7 +8,7 @@ import psycopg
 from compare import Result, determined, difference, read
 from generate import Generator
 from schema import Connection, Object, Schema
-from source import Source
+from source import Source, SourceError
 
 MAX_SHUFFLES = 40  # a tie that none of them shows is reported as wrong
 
@@ -46,6 +46,12 @@ class Trial:
         return [view for view, verdict in self.verdicts.items() if verdict.state == "equal"]
 
     def run(self, rows: int, rounds: int, seed: int) -> None:
+        try:
+            self.run_rounds(rows, rounds, seed)
+        except SourceError as error:
+            self.verdicts |= {view: Verdict("untested", f"PostgreSQL: {error}") for view in self.remaining()}
+
+    def run_rounds(self, rows: int, rounds: int, seed: int) -> None:
         for view in self.remaining():
             try:
                 self.source.clear([view])
