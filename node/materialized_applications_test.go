@@ -49,6 +49,45 @@ func TestKeysOfAnHstore(t *testing.T) {
 	f.s.expect("SELECT d.total(id) FROM src.d.t GROUP BY k", "!function d.total does not exist")
 }
 
+func TestCastsToAnEnumThatNoColumnHas(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TYPE d.size AS ENUM ('small', 'large'); CREATE TABLE d.t (id int PRIMARY KEY, s text);
+		INSERT INTO d.t VALUES (1, 'large'), (2, 'small'), (3, NULL)`)
+	f.follow("SELECT id, s::d.size AS size, (s::d.size < 'large'::d.size)::text AS less FROM d.t")
+	f.follow("SELECT max(size) AS most FROM (SELECT s::d.size AS size FROM d.t) u WHERE size <> 'large'::d.size OR size IS NOT NULL")
+	f.after("UPDATE d.t SET s = 'small'")
+	f.s.expect("SELECT id FROM m0 WHERE size = 'tiny'", "!invalid input value for enum size")
+	f.s.expect("SELECT count(*) FROM m0 WHERE (size || '')::d.size = 'small'", "3")
+	f.s.expect("SELECT (s || '!')::d.size FROM src.d.t", "!invalid input value for enum size")
+	f.s.expect("SELECT s::d.shape FROM src.d.t", "!the type shape is not supported")
+}
+
+func TestRangesAndAddressesOfASource(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY, day date, stay daterange, open tstzrange, ip inet, ips inet[]);
+		INSERT INTO d.t VALUES (1, '2020-01-05', '[2020-01-01,2020-01-05]', '[2020-01-01 10:00Z,)', '10.0.0.1', '{10.0.0.0/8,::1}'),
+			(2, '2020-01-05', 'empty', '(,2020-01-01 10:00Z)', '10.0.0.2/24', NULL), (3, NULL, NULL, NULL, NULL, '{}')`)
+	f.follow("SELECT id, lower(stay)::text AS l, (stay @> day)::text AS c, (stay && daterange(day, NULL))::text AS o FROM d.t")
+	f.follow("SELECT a.id * 10 + b.id AS pair FROM d.t a JOIN d.t b ON a.open && b.open AND NOT isempty(a.stay)")
+	f.follow("SELECT id, host(ip) AS h, jsonb_build_object('ip', ip, 'all', ips, 'stay', stay)::text AS j, concat(ip, '!') AS c FROM d.t")
+	f.s.expect("CREATE VIEW plain AS SELECT id FROM d.t WHERE stay @> day AND upper(stay) > day; TABLE plain", "1")
+	f.after("UPDATE d.t SET stay = '(,)', open = '(,2020-01-01 10:00Z]' WHERE id = 2")
+	f.s.expect("SELECT upper(coalesce(stay, stay)) FROM src.d.t", "!the source's type daterange")
+	f.s.expect("SELECT to_jsonb(open) FROM src.d.t", "!the source's type tstzrange")
+}
+
+func TestWholeRowsOfASource(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY, name text); CREATE TABLE d.u (id int PRIMARY KEY, owner int, note text, day date);
+		INSERT INTO d.t VALUES (1, 'a'), (2, NULL); INSERT INTO d.u VALUES (1, 1, 'x', '2020-01-01'), (2, 1, NULL, NULL)`)
+	const joined = " FROM d.t LEFT JOIN d.u ON owner = t.id GROUP BY t.id"
+	f.follow("SELECT t.id, count(u.*) AS n" + joined)
+	f.follow("SELECT to_jsonb(t)::text AS t, jsonb_agg(u ORDER BY u.id)::text AS us" + joined)
+	f.follow("SELECT id, (SELECT jsonb_agg(row_to_json(u.*) ORDER BY id) FROM d.u WHERE owner = t.id)::text AS us FROM d.t")
+	f.follow("SELECT r.* FROM d.u, jsonb_to_record(jsonb_build_object('a', note)) r (a text)")
+	f.after("UPDATE d.u SET owner = 2, note = 'y' WHERE id = 1; DELETE FROM d.u WHERE id = 2")
+}
+
 func TestATableWithAChildIsRefused(t *testing.T) {
 	f := followSource(t, false, "")
 	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY); CREATE TABLE d.parent (id int PRIMARY KEY); CREATE TABLE d.child () INHERITS (d.parent);

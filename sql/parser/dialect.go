@@ -18,6 +18,8 @@ type dialect struct {
 	template   *Template
 	distinctOn map[*ast.Select][]ast.Expr
 	withTies   []*ast.Query
+	// emptyLists are the queries without a select list. They get a constant, and are refused unless EXISTS reads them.
+	emptyLists []*ast.Select
 	// inlined has the calls that carry a definition. function is the one whose body is being read, or nil.
 	inlined     map[*ast.Call]*sqlFunction
 	function    *sqlFunction
@@ -146,6 +148,9 @@ func (p *parser) operation(start ast.Pos, name string, args ...ast.Expr) *ast.Op
 
 // dialectInfix is infix for the operators that Flink lacks or binds differently. ok is false for all others.
 func (p *parser) dialectInfix(x ast.Expr, least int) (y ast.Expr, ok bool) {
+	if match := p.matchesElements(x, least); match != nil {
+		return match, true
+	}
 	t, start := p.peek(), x.Pos()
 	bind, op := symbolBinding(t.text)
 	switch {

@@ -9,7 +9,7 @@ import (
 
 // This file has the names of PostgreSQL's extensions. A dump qualifies them with the schema of the extension, which may be any.
 
-var extensionFunctions = set(`icount intset nlevel subpath uuid_generate_v3 uuid_generate_v5 uuid_nil uuid_ns_dns uuid_ns_oid
+var extensionFunctions = set(`digest icount intset nlevel subpath uuid_generate_v3 uuid_generate_v5 uuid_nil uuid_ns_dns uuid_ns_oid
 uuid_ns_url uuid_ns_x500`)
 
 // isCitextExtreme reports whether c is a call such as public.min(x). Only citext's aggregate is known to have such a name, so the binder

@@ -130,8 +130,14 @@ func (p *parser) tablePrimary() ast.TableExpr {
 	if p.isSymbol("(") {
 		f := &ast.TableFunc{Lateral: isLateral, Call: p.call(name)}
 		f.Call.At = p.at(name.Start)
-		if p.dialect != nil && p.columnDefinitionsFollow() {
-			refuseInDialect(f.Call, "the table function "+name.Last()+", like any with a column definition list,")
+		switch {
+		case p.dialect == nil:
+		case p.columnDefinitionsFollow() && recordFunctions[name.Last()]:
+			return p.jsonRecords(t.start, f.Call)
+		case p.columnDefinitionsFollow():
+			refuseInDialect(f.Call, "the table function "+name.Last()+", with its column definition list,")
+		case arraysOfSets[name.Last()] != "" && p.accept("WITH", "ORDINALITY"):
+			return p.numberedSet(t.start, f.Call)
 		}
 		f.Alias = p.tableAlias()
 		f.At = p.at(t.start)

@@ -96,6 +96,9 @@ func (l *lowering) order(items []ast.OrderItem) {
 // SHOWN. That tells the binder that no operator reads the value, so a numeric can stay text and need not fit a DECIMAL.
 func (l *lowering) selects(s *ast.Select, order []ast.OrderItem, toClient bool) {
 	defer func(outer ast.TableExpr) { l.from = outer }(l.from)
+	if slices.Contains(l.emptyLists, s) {
+		refuseInDialect(s, "SELECT without columns, except in EXISTS,")
+	}
 	l.from = nil
 	s.From = l.table(s.From)
 	l.from = s.From
@@ -303,6 +306,10 @@ func columnName(x ast.Expr) (name string, firm bool) {
 		return columnName(x.X)
 	case *ast.AtTimeZone:
 		return "timezone", true
+	case *ast.Binary:
+		if x.Op == "OVERLAPS" {
+			return "overlaps", true
+		}
 	case *ast.Exists:
 		return "exists", true
 	case *ast.IntervalLiteral:
@@ -479,6 +486,7 @@ func (l *lowering) expr(x ast.Expr) ast.Expr {
 			return o
 		}
 	case *ast.Exists:
+		l.emptyLists = slices.DeleteFunc(l.emptyLists, func(s *ast.Select) bool { return x.Query.Body == ast.Body(s) })
 		l.query(x.Query, false)
 	case *ast.Quantified:
 		x.X = l.expr(x.X)
@@ -512,6 +520,9 @@ func (l *lowering) operator(x ast.Expr) ast.Expr {
 			return operationOf(x, x.Op, x.X)
 		}
 	case *ast.Binary:
+		if x.Op == "OVERLAPS" {
+			return l.expr(periodsOf(x))
+		}
 		if bind, _ := symbolBinding(x.Op); bind == bindCompare || strings.HasPrefix(x.Op, "IS ") {
 			x.L, x.R = likeUUID(x.L, x.R), likeUUID(x.R, x.L)
 		}
@@ -528,7 +539,7 @@ func (l *lowering) operator(x ast.Expr) ast.Expr {
 		x.X, x.Low, x.High = l.expr(x.X), l.expr(x.Low), l.expr(x.High)
 	case *ast.Like:
 		if x.Similar {
-			refuseInDialect(x, "SIMILAR TO")
+			return l.expr(similarTo(x))
 		}
 		return l.expr(likeOperation(x, "~~"))
 	case *ast.AtTimeZone:

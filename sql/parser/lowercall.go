@@ -14,11 +14,12 @@ const maxRepeats = 6
 var repeating = set("sum avg stddev stddev_samp stddev_pop variance var_samp var_pop string_agg nullif array_agg lag lead " +
 	"percentile_cont percentile_disc mode array json_agg jsonb_agg json_object_agg jsonb_object_agg")
 
-var unsupportedAggregates = set("any_value bit_and bit_or bit_xor corr covar_pop covar_samp range_agg range_intersect_agg")
+var unsupportedAggregates = set("any_value corr covar_pop covar_samp range_agg range_intersect_agg")
 
 // arraysOfSets has for a set-returning function the operation that returns its rows as an array.
 var arraysOfSets = map[string]string{
 	"generate_series": "SERIES", "generate_subscripts": "SUBSCRIPTS", "regexp_split_to_table": "regexp_split_to_array",
+	"regexp_matches": "regexp_matches", "string_to_table": "string_to_array",
 }
 
 // repeat counts n as a node that repeats its operands, until done is called.
@@ -58,6 +59,7 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 	if unsupportedAggregates[name] || strings.HasPrefix(name, "regr_") { // the binder would complain that the arguments are not grouped
 		refuseInDialect(c, "the aggregate "+name)
 	}
+	spellOut(c, name)
 	for i, a := range c.Args {
 		if name == "ntile" || i == 1 && (name == "lag" || name == "lead") {
 			a = l.count(a)
@@ -66,6 +68,7 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		switch {
 		case ok && name == "extract":
 			c.Args[i] = &ast.Literal{At: unit.At, Kind: ast.String, Text: strings.ToLower(unit.Word)}
+		case (takesRows[name] || name == "count") && mayNameTable(a):
 		case !ok || c.Name.Last() != "trim":
 			c.Args[i] = l.expr(a)
 		}
@@ -107,6 +110,20 @@ func (l *lowering) call(c *ast.Call) ast.Expr {
 		name = `"` + name + `"`
 	}
 	return operationOf(c, name, c.Args...)
+}
+
+// spellOut rewrites the arguments that a function takes in a short form.
+func spellOut(c *ast.Call, name string) {
+	switch {
+	case name == "make_interval":
+		withAllFields(c)
+	case name == "jsonb_set" && len(c.Args) > 1:
+		c.Args[1] = asTextArray(c.Args[1])
+	case name == "count" && len(c.Args) == 1:
+		if row, ok := c.Args[0].(*ast.RowExpr); ok {
+			c.Args[0] = operationOf(row, "ROW KEY", row.Items...)
+		}
+	}
 }
 
 func castTo(k types.Kind, x ast.Expr) ast.Expr {
@@ -151,6 +168,13 @@ func aggregateOf(c *ast.Call, name string) ast.Expr {
 		return operationOf(c, upper, part("SUM", "WIDE SUMMAND"), part("COUNT", "VALUE"), part("SUM", "SQUARE"), part(upper, "FLOAT"))
 	case "percentile_cont", "percentile_disc", "mode":
 		return orderedSetOf(c, name)
+	case "bit_and", "bit_or", "bit_xor":
+		if c.Over != nil {
+			refuseInDialect(c, "the window function "+name)
+		}
+		values := part("ARRAY_AGG", "ELEMENT")
+		values.IgnoreNulls = true
+		return operationOf(c, strings.ToUpper(name), values)
 	case "array_agg":
 		return inOrderOf(c, part("ARRAY_AGG", "ELEMENT"))
 	case "string_agg":
@@ -198,6 +222,14 @@ func windowFunctionOf(c *ast.Call, name string) ast.Expr {
 		if len(c.Args) == 1 { // Flink's skip nulls, but not an array of a null
 			c.Args[0] = operationOf(c, "ARRAY", c.Args[0])
 			return operationOf(c, "subscript", c, one)
+		}
+	case "nth_value":
+		if len(c.Args) != 2 {
+			break
+		} else if n, ok := c.Args[1].(*ast.Literal); ok && n.Kind == ast.Number && strings.Trim(n.Text, "0") != "" {
+			frame := callOf(c, "ARRAY_AGG", operationOf(c, "ELEMENT", c.Args[0]))
+			frame.Over = c.Over
+			return operationOf(c, "subscript", frame, n)
 		}
 	case "lag", "lead":
 		if len(c.Args) == 0 || len(c.Args) > 3 {

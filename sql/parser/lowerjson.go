@@ -14,7 +14,8 @@ import (
 // A whole row, as in row_to_json(t), becomes a list of names and columns. An aggregate becomes a function of ARRAY_AGG.
 // sql/internal/postgres/jsonbuild.go implements the generated operations, such as JSON ROW.
 //
-// The parser has no catalog, so it knows the columns of a whole row only if FROM is a single subquery that lists them.
+// The parser has no catalog, so it knows the columns of a whole row only if FROM is a single subquery that lists them. The binder
+// replaces the other whole rows.
 
 // jsonColumns returns the columns of a set-returning function of JSON, or nil. A column without a name takes that of the alias.
 func jsonColumns(function string) []string {
@@ -46,9 +47,17 @@ func (p *parser) jsonTable(start ast.Pos) ast.TableExpr {
 
 // asTexts makes a literal or a parameter on the right of an operator such as #> an array.
 func asTexts(op string, x ast.Expr) ast.Expr {
+	if slices.Contains([]string{"#>", "#>>", "#-", "?|", "?&"}, op) {
+		return asTextArray(x)
+	}
+	return x
+}
+
+// asTextArray casts a literal or a parameter to text[].
+func asTextArray(x ast.Expr) ast.Expr {
 	_, isLiteral := x.(*ast.Literal)
 	_, isParameter := x.(*ast.Parameter)
-	if !isLiteral && !isParameter || !slices.Contains([]string{"#>", "#>>", "?|", "?&"}, op) {
+	if !isLiteral && !isParameter {
 		return x
 	}
 	texts := types.Type{Kind: types.Array, Elem: new(types.Of(types.Varchar))}
@@ -134,10 +143,17 @@ func (l *lowering) passRow(c *ast.Call, name string) string {
 			return strings.TrimPrefix(name, "row_")
 		}
 	}
-	if name == "row_to_json" {
-		refuseInDialect(c, "row_to_json, except of ROW(…), or of the only subquery in FROM if that lists its columns,")
+	if name == "row_to_json" && (len(c.Args) != 1 || !mayNameTable(c.Args[0])) {
+		refuseInDialect(c, "row_to_json, except of ROW(…) or of a table in FROM,")
 	}
 	return name
+}
+
+// mayNameTable reports whether x is t or t.*. The binder replaces it if it is a whole row.
+func mayNameTable(x ast.Expr) bool {
+	star, isStar := x.(*ast.Star)
+	r, isRef := x.(*ast.Ref)
+	return isStar && star.Table != nil || isRef && len(r.Name.Parts) == 1
 }
 
 // jsonAggregate lowers an aggregate of JSON to a function of the array of its entries. It returns nil for other calls.

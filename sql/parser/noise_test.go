@@ -34,6 +34,7 @@ var noise = map[string]string{
 	`use: p.accept("DATABASE")`:                      "an optional word",
 	`refreshView: p.accept("CONCURRENTLY")`:          "readers are never blocked",
 	`subscribe: p.accept("TO")`:                      "an optional word",
+	`jsonRecords: p.accept("AS")`:                    "an optional word",
 	`cte: p.accept("NOT", "MATERIALIZED")`:           "advice for an optimizer, without effect on the result",
 }
 

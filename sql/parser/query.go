@@ -202,11 +202,12 @@ func (p *parser) selectBody() *ast.Select {
 		s.Distinct = true
 		p.distinctOn(s)
 	}
-	for {
+	if p.dialect != nil && p.isWord("FROM") && !s.Distinct {
+		s.Items = []ast.SelectItem{{X: &ast.Literal{At: p.at(start), Kind: ast.Number, Text: "1"}}}
+		p.dialect.emptyLists = append(p.dialect.emptyLists, s)
+	}
+	for more := s.Items == nil; more; more = p.acceptSymbol(",") {
 		s.Items = append(s.Items, p.selectItem())
-		if !p.acceptSymbol(",") {
-			break
-		}
 	}
 	switch {
 	case p.accept("FROM"):

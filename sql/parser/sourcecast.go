@@ -10,23 +10,10 @@ var builtInTypes = set(`BIT BOX CHAR CHARACTER CIDR CIRCLE DATERANGE INET INT2VE
 MONEY NAME NUMRANGE OID OIDVECTOR PATH PG_CATALOG PG_LSN POINT POLYGON REGCLASS REGCONFIG REGNAMESPACE REGPROC REGPROCEDURE REGROLE REGTYPE
 TID TIMETZ TSQUERY TSRANGE TSTZRANGE TSVECTOR UNKNOWN VARBIT XID XML`)
 
-// namesSourceType reports whether the type that follows is citext, or else whether x is a constant and the type may be one that a source
-// database defines.
+// namesSourceType reports whether the type that follows in a cast of x may be one that a source database defines.
 func (p *parser) namesSourceType(x ast.Expr) bool {
-	if x != nil && (p.isWord("CITEXT") || p.ahead(1).isSymbol(".") && p.ahead(2).isWord("CITEXT")) {
-		return true
-	}
-	constant := false
-	switch x := x.(type) {
-	case *ast.Literal:
-		constant = x.Kind == ast.String || x.Kind == ast.Null
-	case *ast.Parameter:
-		constant = true
-	case *ast.Operation:
-		constant = x.Name == "FLINK" // the value of a parameter
-	}
 	_, known := dialectTypes[p.peek().upper]
-	return constant && !known && !builtInTypes[p.peek().upper]
+	return x != nil && !known && !builtInTypes[p.peek().upper]
 }
 
 // sourceCast reads such a type. It returns a cast to text, with the name as a second argument for the binder to look up.

@@ -204,7 +204,7 @@ func (s *Session) planning() (plan.Settings, error) {
 	set.SharedCapture = s.flow != nil && s.flow.Captures
 	if s.checksTypes {
 		set.SourceTypes, set.NarrowScans = s.sourceTypes, s.use == useOther
-		set.WarnOfSource, set.LacksLabel = s.warn, s.lacksLabel
+		set.WarnOfSource, set.LacksLabel, set.FindEnum = s.warn, s.lacksLabel, s.findEnum
 	} else if err == nil {
 		set.StoredTypes, err = s.Settings.storedTypes()
 	}
@@ -402,6 +402,11 @@ func (s *Session) createView(v *ast.CreateView, script string) (string, error) {
 	var fields []types.Field
 	if s.flow == nil { // the copies of a dataflow lack the columns that only an unread column of the view needs
 		q, err := s.planned(v.Query)
+		if err != nil && v.Query.Postgres { // the operators of a range depend on the types of the source
+			end := s.checkingTypes()
+			q, err = s.planned(v.Query)
+			end()
+		}
 		if err != nil {
 			return "", err
 		}

@@ -28,9 +28,10 @@ const inspectPatience = 10 * time.Second
 type sourceAnswers struct {
 	types  map[string]map[string]*plan.SourceType
 	silent map[string]bool // they are not asked again
-	// materialized has the paths of the materialized tables that the statement reads, and enums the answers of their sources by table.
+	// materialized has the paths of the materialized tables that the statement reads, and captured the other tables that have a source.
 	materialized [][]string
-	enums        map[string]map[string]*plan.SourceType
+	captured     []*plan.Relation
+	enums        map[string][]*plan.SourceType // see labels.go
 	// trustsDeclared says that the query is in Flink's dialect, to which a declared STRING is just that.
 	trustsDeclared bool
 	// attached says that an attached table was among them.
@@ -43,7 +44,9 @@ type sourceAnswers struct {
 
 // forgetSources is called before each statement.
 func (s *Session) forgetSources() {
-	s.sources = sourceAnswers{types: map[string]map[string]*plan.SourceType{}, silent: map[string]bool{}}
+	s.sources = sourceAnswers{
+		types: map[string]map[string]*plan.SourceType{}, silent: map[string]bool{}, enums: map[string][]*plan.SourceType{},
+	}
 	s.Catalog.ForgetAttached()
 }
 
@@ -92,7 +95,7 @@ func (s *Session) sourceTypes(r *plan.Relation) map[string]*plan.SourceType {
 		if attached == nil && (s.sources.trustsDeclared || catalog.OptionOf(r.Table.Options, "connector") != "postgres-cdc") {
 			return nil
 		}
-		s.sources.attached = s.sources.attached || attached != nil
+		s.sources.attached, s.sources.captured = s.sources.attached || attached != nil, append(s.sources.captured, r)
 		s.askSource(r.Path, attached != nil, func(ctx context.Context) (err error) { found, err = source.SourceTypes(ctx); return err })
 		for _, t := range found {
 			t.Declared = attached == nil

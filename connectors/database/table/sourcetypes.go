@@ -62,6 +62,25 @@ func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.Source
 	return found, err
 }
 
+// Enums returns the enums of a name, in all schemas.
+func (p *changesTable) Enums(ctx context.Context, name string) (enums []*plan.SourceType, _ error) {
+	if p.isMySQL() {
+		return nil, nil
+	}
+	db, err := p.config.Server.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close() // it has only read
+	rows, err := queryRows(ctx, db, `SELECT json_agg(enumlabel ORDER BY enumsortorder)::text
+		FROM pg_enum JOIN pg_type t ON t.oid = enumtypid WHERE typname = $1 GROUP BY t.oid`, name)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		enums = append(enums, &plan.SourceType{Name: name, Class: plan.EnumClass})
+		err = json.Unmarshal([]byte(rows[i][0].String), &enums[i].Labels)
+	}
+	return enums, err
+}
+
 // textTypes returns the type of each column that is carried as text, and still exists.
 func (p *changesTable) textTypes(ctx context.Context, db *database.DB) (map[string]*plan.SourceType, error) {
 	query, table := postgresTypes, p.tableName()

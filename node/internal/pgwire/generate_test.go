@@ -139,7 +139,35 @@ var grammar = map[string][2]string{
 	"FRAME": {"1 PRECEDING;CURRENT ROW;BETWEEN 7 PRECEDING AND 1 FOLLOWING;BETWEEN 1 FOLLOWING AND UNBOUNDED FOLLOWING;" +
 		"BETWEEN UNBOUNDED PRECEDING AND 2 PRECEDING;BETWEEN 2 FOLLOWING AND 1 FOLLOWING", ""},
 	"DIR": {"ASC;DESC;NULLS FIRST;DESC NULLS LAST", ""},
-	"Q": {"", "SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
+	"TM":  {"ts::time;time '00:00';time '23:59:59.5'", "({TM} + {V});({V} + {TM});({TM} - {V});make_time({K}, 7, 1.5)"},
+	"BY":  {`convert_to(x, 'UTF8');'\x00ff'::bytea;repeat('abc', 19 * id)::bytea`, "sha256({BY});sha512({BY});decode(md5({T}), 'hex')"},
+	"BR":  {"'[]';'[)';'(]';'()'", ""},
+	"RI":  {"", "int4range({K}, {K}, {BR});int4range(NULL, {K});int4range({K}, NULL, {BR});int4range(0, i)"},
+	"RS":  {"", "tsrange({S}, {S}, {BR});tsrange(NULL, {S}, {BR});tsrange(ts, NULL, {BR});tsrange(ts, ts, {BR})"},
+	"MN":  {"", "{M};{M};NULL::date"},
+	"EX": {"", "initcap({T});quote_literal({T});format('%s|%L|%%|%1$s', {A}, {A});to_hex({I});overlay({T} placing {T} from {K} for {K});" +
+		"make_interval({K}, {K}, days => {K}, secs => {Y});justify_hours({V});justify_days({V} * 17);justify_interval({V} * {K});" +
+		"date_trunc('{UNIT}', {V});to_char({V}, 'DD FMHH24:MI:SS.MS HH am');to_char({TM}, 'HH12:MI PM');{TM};{TM} - {TM};{D} + {TM};" +
+		"({MN}, {MN}) OVERLAPS ({MN}, {MN});({M}, {V}) OVERLAPS ({M}, {M});greatest({V}, {V});least({V}, NULL);{Z} AT TIME ZONE 'CET';" +
+		"encode({BY}, 'base64');encode({BY}, 'hex');length({BY});md5({BY});{BY};div({X}, {X});num_nulls({A}, {A});num_nonnulls({A}, NULL);" +
+		"{L} || {L};{L} || {I};{I} || {L};array_append({U}, {T});array_prepend({T}, {U});array_cat({U}, NULL);array_position({L}, {I});" +
+		"array_position({U}, {T});array_lower({L}, {K});({U})::text;({L})::text;({L})::text[];({U})::int[];array_to_string({U}, {T}, {T});" +
+		"{T} LIKE ANY ({U});{T} NOT ILIKE ALL ({U});{T} ~~ ANY ('{A%,_,NULL}');{T} !~ ALL ({U});{T} SIMILAR TO '(A|x)[m-z,.]+%';" +
+		"{T} NOT SIMILAR TO {T};{T} SIMILAR TO 'a#%_' ESCAPE '#';regexp_like({T}, {RE}, 'i');regexp_substr({T}, {RE});" +
+		"jsonb_set({JB}, {PATH}, {DOC});jsonb_set({JB}, {PATH}, {JB}, false);{JB} #- {PATH};jsonb_exists({JB}, {T});" +
+		"({RI})::text;{RI} @> {RI};{RI} && {RI};id <@ {RI};lower({RI});upper({RS});isempty({RS});upper_inf({RS});lower_inf({RI});" +
+		"({RS})::text;{RS} && {RS};{RS} <@ {RS};{RS} @> {S};daterange({D}, {D}, {BR})::text;daterange(d, NULL) @> {D};tstzrange({M}, NULL) @> {Z}"},
+	"QE": {"", "SELECT {EX} FROM t ORDER BY id;SELECT {EX} FROM t ORDER BY id;SELECT {EX} FROM t WHERE id = 1;SELECT {EX} FROM t WHERE id = 5;" +
+		"SELECT {EX} FROM t WHERE id = 2;SELECT {EX} FROM t WHERE id = 4;{QF}"},
+	"QF": {"", "SELECT bit_or({I}), bit_and({I}) FILTER (WHERE {B}), bit_xor({I}) FROM t;SELECT count(DISTINCT ({A}, {A})) FROM t;" +
+		"SELECT nth_value({E}, 2) OVER (ORDER BY id ROWS {FRAME}) FROM t ORDER BY id;" +
+		"SELECT id, g.* FROM t, generate_series(1, {K}) WITH ORDINALITY g ORDER BY 1, 2;" +
+		"SELECT id, k::text, z FROM t, regexp_matches({T}, {RE}, 'g') WITH ORDINALITY g (k, z) ORDER BY 1, 3;" +
+		"SELECT regexp_matches({T}, {RE}) FROM t WHERE id = 5;SELECT count(k) FROM t, string_to_table({T}, {T}) k;" +
+		"SELECT id, r.* FROM t, jsonb_to_record({JB}) r (a jsonb, b text) ORDER BY id;" +
+		"SELECT id, r.* FROM t, json_to_recordset(json_build_array(json_build_object('a', {I}), {J})) r (a bigint, b json) ORDER BY 1, 2;" +
+		"SELECT to_jsonb(u), row_to_json(u.*) FROM t, (SELECT {A} AS k, {A} AS l FROM t WHERE id = 1) u WHERE id = 2"},
+	"Q": {"", "{QE};{QE};{QE};SELECT {A} FROM t ORDER BY id;SELECT {A}, {A} FROM T ORDER BY ID;SELECT {A} FROM t ORDER BY id;" +
 		"SELECT id FROM t WHERE {B} ORDER BY 1;{QJ};{QJ};{QJ};{QJ};{QJ};{QJ};{QA};{QA};{QA};{QN};{QN};" +
 		"SELECT {G} FROM t;SELECT {G}, {G} FROM t WHERE {B};SELECT {C} AS k, {G} FROM t GROUP BY k ORDER BY k {DIR};" +
 		"SELECT {C}, {G} FROM t GROUP BY 1 ORDER BY 1;SELECT id, {C} AS k FROM t ORDER BY k {DIR}, id LIMIT 3;" +

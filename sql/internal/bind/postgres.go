@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/pgtext"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
@@ -35,19 +36,33 @@ func (p *pass) postgresExpr(e ast.Expr, s *scope, x *expr.Scope) (expr.Expr, err
 		p.typeCheck.casts = p.typeCheck.casts || found
 		return found
 	}
+	rangeType := func(e ast.Expr) string {
+		t := columnSource(e, s)
+		if t == nil || !postgres.IsRange(t.Name) {
+			return ""
+		}
+		p.typeCheck.casts = true
+		return t.Name
+	}
 	return postgres.Bind(e, postgres.Context{
-		Scope: x, Computed: computed, IsHstore: isHstore, ParameterType: p.Settings.ParameterType, Now: p.now,
+		Scope: x, Computed: computed, IsHstore: isHstore, RangeType: rangeType, ParameterType: p.Settings.ParameterType, Now: p.now,
 	})
 }
 
 // isHstoreColumn reports whether e names a column that has the type hstore at its source.
 func isHstoreColumn(e ast.Expr, s *scope) bool {
+	t := columnSource(e, s)
+	return t != nil && t.Name == "hstore"
+}
+
+// columnSource returns the source type of the column that e names, or nil.
+func columnSource(e ast.Expr, s *scope) *contract.SourceType {
 	_, f, known := s.knows(e)
 	if r, ok := e.(*ast.Ref); ok && !known {
 		found, _, _ := s.lookup(r.Name) // binding has found it
 		f = found.field
 	}
-	return f.Source != nil && f.Source.Name == "hstore"
+	return f.Source
 }
 
 // withCommonMark returns the type t of a value that is either x or y. It is a numeric without a precision if one of those is.

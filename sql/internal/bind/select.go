@@ -44,6 +44,9 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, inherits bool, oute
 	}
 	tables, own := r.scope, *s
 	s = &own
+	if err := p.withWholeRows(s, &order, r.scope); err != nil {
+		return nil, nil, err
+	}
 	order = p.inheritOrder(s, order, inherits, r.scope)
 	p.unifySubqueries(r, slices.Concat(pool, syntax.Conjuncts(s.Having)), &pool, &s.Items, &s.GroupBy, &s.Having, &s.Qualify, &order)
 	var lifted []ast.Expr

@@ -10,8 +10,22 @@ import (
 )
 
 // PostgreSQL's dialect allows a cast to an enum or to citext, as in 'paid'::status. These are source types (sourcetypes.go), which only the
-// attached database defines. The binder learns them from the columns that a query reads, so it accepts a cast to an enum only if one of
-// those columns has the type.
+// attached database defines. The binder learns them from the columns that a query reads, and asks the source about an enum that none
+// of those columns has.
+
+// enumKey begins the name under which typeCheck.columns has such an enum, among the columns of the first table. So it is stored with them.
+const enumKey = "::"
+
+// findEnum makes an enum known that no column of the query has, if the source has it.
+func (p *pass) findEnum(name string) {
+	c := &p.typeCheck
+	if p.Settings.FindEnum == nil || c.columns == nil || c.castType(name) != nil {
+		return
+	}
+	if t := p.Settings.FindEnum(name); t != nil {
+		c.columns[0][enumKey+name], c.currentEnums = t, append(c.currentEnums, t)
+	}
+}
 
 // sourceCastTo returns the type of a cast such as 'paid'::status, or "". The parser makes it a cast to text with a second argument.
 func sourceCastTo(n ast.Node) string {
@@ -70,9 +84,12 @@ func (p *pass) checkSourceCasts(e ast.Expr) (err error) {
 	}
 	syntax.Walk(e, func(n ast.Node) bool {
 		name := sourceCastTo(n)
+		if name != "" {
+			p.findEnum(name)
+		}
 		if name != "" && p.typeCheck.castType(name) == nil {
-			err = at(n, "the type %s is not supported in PostgreSQL's dialect, unless it is an enum, and the query reads a column of it from "+
-				"a source: remove the cast", name)
+			err = at(n, "the type %s is not supported in PostgreSQL's dialect, unless it is an enum of a source that the query reads: "+
+				"remove the cast", name)
 		}
 		if o, ok := n.(*ast.Operation); ok && (name != "" || o.Name == "OF CITEXT") {
 			p.typeCheck.casts = true

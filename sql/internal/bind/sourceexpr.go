@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -76,7 +77,7 @@ type exprCheck struct {
 	pass  *pass
 	scope *scope
 	// byKeys has the comparisons whose operands must be replaced by their keys, with the type of those. It also has the casts of an inet
-	// to text, and the pattern matches of a citext.
+	// to text and of text to an enum, and the pattern matches of a citext.
 	byKeys map[ast.Expr]*contract.SourceType
 }
 
@@ -134,6 +135,9 @@ func (c exprCheck) operation(o *ast.Operation) (t *contract.SourceType) {
 			t = c.castType(sourceCastTo(o))
 		}
 		c.checkLabels(t, o.Args[0])
+		if t != nil && t.Labels != nil && !isConstant(o.Args[0]) && !comparesAlike(t, c.typeOf(o.Args[0])) {
+			c.byKeys[o] = t
+		}
 	case o.Name == "CAST":
 		t = c.cast(o, o.Args[0], o.To)
 	case o.Name == "OF CITEXT":
@@ -143,6 +147,10 @@ func (c exprCheck) operation(o *ast.Operation) (t *contract.SourceType) {
 		if isCitext(t) {
 			return nil
 		}
+	case postgres.IsRange(o.Name):
+		c.call(o, o.Name, o.Args...)
+		t = constructedRange(o.Name)
+	case c.readsRange(o):
 	case o.Name == "SLICE":
 		c.call(o, "this bound", o.Args[1:]...)
 		t = c.typeOf(o.Args[0])
@@ -266,6 +274,7 @@ func (c exprCheck) call(e ast.Expr, name string, args ...ast.Expr) (result *cont
 			result = t
 		case slices.Contains(passesValues, upper):
 			result = eitherType(cmp.Or(result, t), t)
+		case readsAsShown(e, upper, t):
 		case t.Class == contract.PaddedClass:
 			c.require(upper == "RTRIM" && len(args) == 1, t, e, name)
 		default:

@@ -117,6 +117,17 @@ func labelOrder(t *contract.SourceType) mapping {
 	}}
 }
 
+// labelCheck returns the cast of text to an enum.
+func labelCheck(t *contract.SourceType) mapping {
+	return mapping{"ENUM_LABEL", labelOrder(t).detail, func(text string) (string, error) {
+		if !slices.Contains(t.Labels, text) {
+			return "", fmt.Errorf("invalid input value for enum %s: %q: if the label is new, compute the materialized tables with this cast "+
+				"again with ALTER MATERIALIZED TABLE … AS", t.Name, text)
+		}
+		return text, nil
+	}}
+}
+
 // operandPlaces returns where a comparison has its operands. It returns nil if they cannot be replaced, as when one is the result.
 func operandPlaces(e ast.Expr) (places []*ast.Expr) {
 	switch e := e.(type) {
@@ -188,7 +199,11 @@ func (c exprCheck) withKeys(e ast.Expr) ast.Expr {
 		return copied
 	}
 	if operand := castOperand(copied); operand != nil {
-		*operand = c.mapped(inetText, *operand)
+		cast := inetText
+		if t := c.byKeys[e]; t.Labels != nil {
+			cast = labelCheck(t)
+		}
+		*operand = c.mapped(cast, *operand)
 		return copied
 	}
 	if isPatternMatch(copied) {

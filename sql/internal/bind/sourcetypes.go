@@ -85,6 +85,11 @@ func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field
 		c.noteLabels(table, known)
 	} else if place < len(p.Settings.StoredTypes) { // see checkStoredTypes
 		known = p.Settings.StoredTypes[place]
+		for name, t := range known {
+			if strings.HasPrefix(name, enumKey) {
+				c.columns[place][name] = t
+			}
+		}
 	}
 	for i, f := range columns {
 		columns[i].Source = known[f.Name]

@@ -3,6 +3,7 @@ package bind
 import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/contract"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
@@ -10,13 +11,13 @@ import (
 // source types refuses the operations that would treat it as text.
 var tsvectorType = &contract.SourceType{Name: "tsvector", Class: contract.CanonicalClass}
 
-// noteTextSearch enables the check of source types if e calls to_tsvector, because no table may have done so.
+// noteTextSearch enables the check of source types if e calls to_tsvector or builds a range, because no table may have done so.
 func (p *pass) noteTextSearch(e ast.Expr) {
 	if !p.dialect.postgres || p.typeCheck.active {
 		return
 	}
 	syntax.Walk(e, func(n ast.Node) bool {
-		if o, ok := n.(*ast.Operation); ok && o.Name == "to_tsvector" {
+		if o, ok := n.(*ast.Operation); ok && (o.Name == "to_tsvector" || postgres.IsRange(o.Name)) {
 			p.enableTypeCheck()
 		}
 		return !p.typeCheck.active

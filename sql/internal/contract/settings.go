@@ -41,6 +41,8 @@ type Settings struct {
 	// LacksLabel reports whether the source of an enum, which a materialized table has stored, confirms that it has no such label now.
 	// known is false if the source cannot be asked. It may be nil. No key sets it.
 	LacksLabel func(t *SourceType, label string) (lacks, known bool)
+	// FindEnum returns the enum of a name from the sources of the tables that SourceTypes was called for, or nil. It may be nil.
+	FindEnum func(name string) *SourceType
 	// Pool is the memory of a node's query, and tells the planner when that must end. It may be nil. No key sets it.
 	Pool *scratch.Pool
 	// SmallConstants is expr.Env.SmallConstants. It must be false for a job that other processes plan too. No key sets it.

@@ -79,6 +79,12 @@ type Inspector interface {
 	Problems(ctx context.Context, columns []string) (problems []error, _ error)
 }
 
+// EnumFinder is an Inspector whose database has named enums.
+type EnumFinder interface {
+	// Enums returns those of a name, in all schemas.
+	Enums(ctx context.Context, name string) ([]*SourceType, error)
+}
+
 // SourceWarning says how the rows that a job reads may differ from those of the table.
 type SourceWarning string
 

@@ -43,6 +43,8 @@ func (b *binder) aggregate(name string, args []value) (_ value, ok bool) {
 		return v, true
 	case "PERCENTILE_CONT", "PERCENTILE_DISC":
 		return b.percentile(name, args[0], args[1]), true
+	case "BIT_AND", "BIT_OR", "BIT_XOR":
+		return b.bitsOf(name, args[0]), true
 	case "MODE":
 		return b.mode(args[0]), true
 	case "SUM":

@@ -62,6 +62,9 @@ func (b *binder) array(name string, args []value) (_ value, ok bool) {
 		}, args[0].x, b.convert(args[1], types.Int).x)), true
 	case name == "array_to_string" && takes(types.Array, types.Varchar):
 		return b.joined(args[0], b.known(args[1])), true
+	case name == "array_to_string" && takes(types.Array, types.Varchar, types.Varchar) && isPlainText(b.elementType(args[0])):
+		complete := b.lenient("replace nulls", arrayOf(text), replaceNulls, args[0].x, b.known(args[2]).x)
+		return b.joined(b.of(complete), b.known(args[1])), true
 	case name == "string_to_array" && takes(types.Varchar, types.Varchar):
 		return b.of(b.lenient(name, arrayOf(text), split, b.known(args[0]).x, b.known(args[1]).x)), true
 	}
@@ -139,6 +142,8 @@ func (b *binder) castArray(v value, to types.Type) value {
 		return b.of(b.castIntegers(v.x, t))
 	case v.kind == types.Array && isPlainText(b.elementType(v)) && isPlainText(*t.Elem):
 		return b.of(b.castStrings(v.x, t, to.Elem.Interval == ast.UUID))
+	case v.kind == types.Array && convertsElements(b.elementType(v), *to.Elem):
+		return b.convertElements(v, t)
 	case v.kind != types.Array || !types.Same(b.elementType(v), *t.Elem):
 		b.fail("this cast to an array is not supported in PostgreSQL's dialect: cast the elements")
 	}
@@ -315,4 +320,18 @@ func split(a []types.Value) (types.Value, error) {
 		}
 		return list, nil
 	}}, nil
+}
+
+// replaceNulls puts its second argument in place of the nulls of an array.
+func replaceNulls(a []types.Value) (types.Value, error) {
+	if a[0] == nil {
+		return nil, nil
+	}
+	list := slices.Clone(a[0].([]types.Value))
+	for i, v := range list {
+		if v == nil {
+			list[i] = a[1]
+		}
+	}
+	return list, nil
 }

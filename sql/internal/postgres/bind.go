@@ -52,6 +52,8 @@ type Context struct {
 	Computed func(ast.Expr) bool
 	// IsHstore reports whether a string is a column that has the type hstore at its source.
 	IsHstore func(ast.Expr) bool
+	// RangeType returns the name of the type that a column has at its source if that is a range, and otherwise "".
+	RangeType func(ast.Expr) string
 	// ParameterType is that of the planner's settings.
 	ParameterType func(*ast.Parameter, types.Type) types.Type
 	// Now is the time of the statement. If it is zero, the clock is read for each row.
@@ -363,6 +365,8 @@ func (b *binder) operation(o *ast.Operation) value {
 		return b.subscripts(b.all(o.Args...))
 	case "QUANTIFIED":
 		return b.quantified(o)
+	case "MATCHES ANY", "MATCHES ALL":
+		return b.matchesElements(o)
 	case "to_tsvector":
 		return b.toTSVector(o.Args)
 	case "REGCONFIG":
@@ -373,12 +377,26 @@ func (b *binder) operation(o *ast.Operation) value {
 		b.known(b.bind(o.Args[0]))
 		return b.of(&expr.Literal{Value: false, T: types.Of(types.Boolean).Required()})
 	}
+	return b.applied(o)
+}
+
+// applied binds an operation whose operands are ordinary expressions.
+func (b *binder) applied(o *ast.Operation) value {
 	if strings.Contains(o.Name, ".") { // the arguments of an aggregate would be refused first, for not being grouped
 		b.fail("function %s does not exist, or is not supported in PostgreSQL's dialect; nor are user-defined aggregates", o.Name)
 	}
 	args := b.all(o.Args...)
 	if (o.Name == "->" || o.Name == "?") && args[0].kind == types.Varchar && b.IsHstore(o.Args[0]) {
 		return b.hstoreOperator(o.Name, args[0], args[1])
+	}
+	if v, ok := b.onRange(o, args); ok {
+		return v
+	}
+	if v, ok := b.editArray(o.Name, args); ok {
+		return v
+	}
+	if v, ok := b.editJSON(o.Name, args); ok {
+		return v
 	}
 	if v, ok := b.aggregate(o.Name, args); ok {
 		return v
@@ -401,6 +419,14 @@ func (b *binder) operation(o *ast.Operation) value {
 		return b.arithmetic(o.Name, args[0], args[1])
 	case "||", "concat", "concat_ws":
 		return b.concat(o.Name, args)
+	case "overlaps":
+		return b.periodsOverlap(args)
+	case "ROW KEY":
+		return b.rowKey(args)
+	case "num_nulls", "num_nonnulls":
+		return b.countNulls(o.Name, args)
+	case "regexp_matches":
+		return b.allMatches(args)
 	case "CASE", "CASE OF":
 		return b.caseOf(o.Name == "CASE OF", args)
 	case "coalesce", "greatest", "least", "nullif":

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -109,7 +110,7 @@ func (b *binder) choice(name string, args []value) value {
 		return result
 	}
 	t, _ := types.Common(typesOf(alternatives)...) // they have one kind
-	if kindNames[result.kind] == "" || result.kind == intervalKind {
+	if kindNames[result.kind] == "" {
 		b.noFunction(name, args)
 	}
 	for i, x := range alternatives {
@@ -120,6 +121,10 @@ func (b *binder) choice(name string, args []value) value {
 		for _, v := range a {
 			switch {
 			case v == nil:
+			case best != nil && result.kind == intervalKind:
+				if cmp.Compare(intervalOf(v).span(), intervalOf(best).span()) == sign {
+					best = v
+				}
 			case best == nil, spelled && numericOf(v).combine("-", numericOf(best)).digits.Sign() == sign,
 				!spelled && types.Compare(t, v, best)*sign > 0:
 				best = v
@@ -132,6 +137,8 @@ func (b *binder) choice(name string, args []value) value {
 		return result
 	} else if spelled {
 		name = "numeric " + name
+	} else if result.kind == intervalKind {
+		name = "interval " + name
 	}
 	result.x = b.lenient(name, t, best, alternatives...)
 	return result
@@ -161,4 +168,24 @@ func (b *binder) nullIf(l, r value) value {
 	equal := b.flink(&ast.Binary{Op: "=", L: hole(0), R: hole(1)}, operands...)
 	l.x = b.flink(&ast.Case{Whens: []ast.When{{Cond: hole(0), Then: &ast.Literal{}}}, Else: hole(1)}, equal, l.x)
 	return l
+}
+
+// countNulls is num_nulls or num_nonnulls.
+func (b *binder) countNulls(name string, args []value) value {
+	if len(args) == 0 {
+		b.noFunction(name, args)
+	}
+	operands := make([]expr.Expr, len(args))
+	for i, v := range args {
+		operands[i] = cmp.Or(v.printed, b.known(v).x)
+	}
+	return b.of(b.lenient(name, types.Of(types.Int), func(a []types.Value) (types.Value, error) {
+		var n int64
+		for _, v := range a {
+			if (v == nil) == (name == "num_nulls") {
+				n++
+			}
+		}
+		return n, nil
+	}, operands...))
 }

@@ -163,6 +163,8 @@ func (b *binder) convert(v value, to types.Kind) value {
 		return b.convert(b.of(&expr.Literal{T: b.ParameterType(v.parameter, t)}), to)
 	case v.kind == unknownKind:
 		return b.constant(v, to)
+	case v.kind == types.Array && to == types.Varchar:
+		return b.arrayText(v)
 	case v.printed != nil && to == types.Varchar:
 		return b.retyped(value{x: v.printed}, text)
 	case marks[v.kind] != "" || marks[to] != "":

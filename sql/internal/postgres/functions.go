@@ -70,12 +70,15 @@ func init() {
 	defineUUIDs()
 	defineTimes()
 	defineTimeOperators()
+	definePeriods()
+	defineFormatting()
+	defineBytes()
 }
 
 var signatureKinds = map[string]types.Kind{
 	"bool": types.Boolean, "int": types.Int, "float": types.Double, "numeric": types.Decimal, "text": types.Varchar, "date": types.Date,
 	"timestamp": types.Timestamp, "timestamptz": types.TimestampLtz, "interval": intervalKind, "text[]": types.Array,
-	"time": types.Time,
+	"time": types.Time, "bytea": types.Varbinary, "bigint": types.BigInt,
 }
 
 // define adds overloads such as "lpad text int text: text". Several are separated by commas.
@@ -98,9 +101,11 @@ var (
 		unnest generate_series grouping position trim count min max sum avg bool_and bool_or every stddev stddev_samp stddev_pop variance
 		var_samp var_pop percentile_cont percentile_disc mode array_agg string_agg row_number rank dense_rank percent_rank cume_dist ntile
 		first_value last_value lag lead to_json to_jsonb array_to_json row_to_json array array_remove current_setting width_bucket
-		trim_scale regexp_split_to_table generate_subscripts to_tsvector random`)
+		trim_scale regexp_split_to_table generate_subscripts to_tsvector random format array_append array_prepend array_cat array_position
+		array_lower num_nulls num_nonnulls div overlaps regexp_matches string_to_table nth_value bit_and bit_or bit_xor isempty lower_inf
+		upper_inf`)
 	jsonFunctions = strings.Fields(`agg object_agg build_object build_array extract_path extract_path_text typeof array_length strip_nulls
-		array_elements array_elements_text object_keys each each_text`)
+		array_elements array_elements_text object_keys each each_text set exists`)
 )
 
 // castFunctions are the casts that may be written as a call of the type's name.
@@ -113,7 +118,7 @@ var castFunctions = map[string]types.Kind{
 func Defines(name string) bool {
 	_, rest := jsonFamily(name)
 	_, casts := castFunctions[name]
-	return functions[name] != nil || casts || slices.Contains(unlisted, name) || slices.Contains(jsonFunctions, rest)
+	return functions[name] != nil || casts || IsRange(name) || slices.Contains(unlisted, name) || slices.Contains(jsonFunctions, rest)
 }
 
 func (b *binder) noFunction(name string, args []value) {
@@ -143,6 +148,9 @@ func (b *binder) function(name string, args []value) value {
 			b.noFunction(name, args)
 		}
 	}
+	if name == "format" {
+		return b.formatted(args)
+	}
 	if name == "random" && len(args) == 0 {
 		return b.of(b.flinkCall("RAND"))
 	}
@@ -171,7 +179,8 @@ func (b *binder) function(name string, args []value) value {
 func (b *binder) setting(name value) value {
 	zone := b.Scope.Env.Zone.String()
 	_, err := namedZone(zone)
-	if l, ok := name.x.(*expr.Literal); !ok || !strings.EqualFold(fmt.Sprint(l.Value), "timezone") || err != nil {
+	if l, ok := name.x.(*expr.Literal); !ok || !strings.EqualFold(fmt.Sprint(l.Value), "timezone") || err != nil ||
+		zoneAbbreviations[zone] != 0 { // as the zone of a session, CET has summer time
 		b.fail("in a query of tables, current_setting supports only 'TimeZone', if that is UTC or a name such as Europe/Paris")
 	}
 	return b.of(&expr.Literal{Value: zone, T: text.Required()})
@@ -197,7 +206,7 @@ func (b *binder) overload(name string, all []signature, args []value) (_ value, 
 			name += " of interval"
 		}
 	}
-	if name == "date_trunc" && len(args) == 2 {
+	if name == "date_trunc" && len(args) == 2 { // not that of an interval
 		name = "FLOOR" // by which filters on the clock are maintained
 	}
 	x := b.open(name, storage(s.result), true, func(zone *time.Location) expr.Scalar {

@@ -170,6 +170,9 @@ func (b *binder) json(name string, args []value) (_ value, ok bool) {
 	} else if v, ok := b.buildJSON(name, args); ok {
 		return v, true
 	}
+	if name == "JSON FIELD" || name == "JSON FIELD TEXT" {
+		return b.recordField(name, args[0], args[1]), true
+	}
 	k, function := jsonFamily(name)
 	if function == "" || len(args) == 0 || !args[0].mayBe(k) {
 		return value{}, false
@@ -177,6 +180,8 @@ func (b *binder) json(name string, args []value) (_ value, ok bool) {
 	v := b.convert(args[0], k)
 	if op := map[string]string{"extract_path": "#>", "extract_path_text": "#>>"}[function]; op != "" && len(args) > 1 {
 		return b.jsonOperator(op, v, b.construct(args[1:])), true
+	} else if function == "exists" && len(args) == 2 {
+		return b.jsonOperator("?", v, args[1]), true
 	} else if len(args) > 1 {
 		return value{}, false
 	}
@@ -196,6 +201,22 @@ func (b *binder) json(name string, args []value) (_ value, ok bool) {
 		return b.jsonRows(name, v), true
 	}
 	return value{}, false
+}
+
+// recordField is a column of jsonb_to_record and its relatives. Unlike ->, it needs an object, and takes a null of JSON for NULL.
+func (b *binder) recordField(name string, v, key value) value {
+	t, unquoted := storage(v.kind), name == "JSON FIELD TEXT"
+	if unquoted {
+		t = text
+	}
+	return b.onDocument(name, t, v, func(d *document, a []types.Value) (types.Value, error) {
+		if err := d.expect(objectShape, "a record"); err != nil {
+			return nil, err
+		} else if field := d.follow(a); field != nil && field.shape != nullShape {
+			return field.value(unquoted), nil
+		}
+		return nil, nil
+	}, b.known(key).x)
 }
 
 func (d *document) expect(want shape, function string) error {

@@ -36,6 +36,8 @@ func (b *binder) math(name string, args []value) (_ value, ok bool) {
 	switch {
 	case name == "mod" && len(args) == 2:
 		return b.arithmetic("%", v, args[1]), true
+	case name == "div" && len(args) == 2 && !isFloating(v.kind) && !isFloating(args[1].kind):
+		return b.integerQuotient(v, args[1]), true
 	case transcendentals[name] != "" && len(args) == 1+strings.Count(transcendentals[name], "POWER"):
 		return b.transcendental(name, args), true
 	case name == "log" && len(args) == 2 && !isFloating(v.kind) && !isFloating(args[1].kind):
@@ -66,6 +68,18 @@ func (b *binder) math(name string, args []value) (_ value, ok bool) {
 		}, b.convert(v, types.Double).x)), true
 	}
 	return value{}, false
+}
+
+// integerQuotient is div, which truncates the exact quotient.
+func (b *binder) integerQuotient(l, r value) value {
+	return value{kind: types.Decimal, spelled: true, x: b.call("div", text, func(a []types.Value) (types.Value, error) {
+		x, y := numericOf(a[0]), numericOf(a[1])
+		if y.digits.Sign() == 0 {
+			return nil, errDivisionByZero
+		}
+		scale := max(x.scale, y.scale)
+		return numeric{digits: towardZero(x.round(scale).digits, y.round(scale).digits)}.text()
+	}, b.spell(l).x, b.spell(r).x)}
 }
 
 func (b *binder) abs(v value) value {

@@ -51,7 +51,7 @@ func (b *binder) signed(op string, v value) value {
 }
 
 func (b *binder) arithmetic(op string, l, r value) value {
-	if isMoment(l.kind) || isMoment(r.kind) || l.kind == intervalKind || r.kind == intervalKind {
+	if isMoment(l.kind) || isMoment(r.kind) || l.kind == intervalKind || r.kind == intervalKind || l.kind == types.Time {
 		return b.timeArithmetic(op, l, r)
 	}
 	k := b.operandKind(op, l, r)
@@ -164,7 +164,8 @@ func (b *binder) numericArithmetic(op string, l, r value) value {
 }
 
 func (b *binder) timeArithmetic(op string, l, r value) value {
-	if (op == "+" && !isMoment(l.kind) && isMoment(r.kind)) || op == "*" && r.kind == intervalKind {
+	if (op == "+" && !isMoment(l.kind) && isMoment(r.kind)) || op == "*" && r.kind == intervalKind ||
+		op == "+" && l.kind == intervalKind && r.kind == types.Time {
 		l, r = r, l
 	}
 	if l.kind == unknownKind && op != "*" && op != "/" {
@@ -309,9 +310,10 @@ func (b *binder) concat(name string, args []value) value {
 	}
 	texts := make([]expr.Expr, len(args))
 	for i, v := range args {
-		texts[i] = b.convert(v, types.Varchar).x
-		if v.kind == types.Boolean && name != "||" {
-			texts[i] = b.call("boolean output", text, func(a []types.Value) (types.Value, error) { return a[0].(string)[:1], nil }, texts[i])
+		if name == "||" {
+			texts[i] = b.convert(v, types.Varchar).x
+		} else {
+			texts[i] = b.output(v)
 		}
 	}
 	join := func(a []types.Value) (types.Value, error) {

@@ -7,6 +7,7 @@ import (
 	"regexp/syntax"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
@@ -25,6 +26,18 @@ func defineRegexps() {
 		return groups, nil
 	})
 	functions.define("regexp_split_to_array text text: text[],regexp_split_to_array text text text: text[]", regexpSplit)
+	functions.define("similar_to_escape text: text,similar_to_escape text text: text", similarToEscape)
+	functions.define("regexp_like text text: bool,regexp_like text text text: bool", func(a arguments) (types.Value, error) {
+		re, err := longest(a, a.textOr(2, ""), false)
+		return err == nil && re.MatchString(a.text(0)), err
+	})
+	functions.define("regexp_substr text text: text", func(a arguments) (types.Value, error) {
+		re, err := longest(a, "", false)
+		if err != nil || !re.MatchString(a.text(0)) {
+			return nil, err
+		}
+		return re.FindString(a.text(0)), nil
+	})
 	functions.define("substring_regex text text: text", func(a arguments) (types.Value, error) {
 		groups, err := firstMatch(a)
 		if groups == nil {
@@ -104,24 +117,57 @@ func regexpSplit(a arguments) (types.Value, error) {
 	}}, nil
 }
 
+// matchesOf returns the bounds of the first match and its groups, or of all matches with the flag g.
+func matchesOf(a arguments, flags string, grouped bool) ([][]int, error) {
+	re, err := longest(a, strings.ReplaceAll(flags, "g", ""), grouped)
+	if err != nil {
+		return nil, err
+	} else if !strings.Contains(flags, "g") {
+		return re.FindAllStringSubmatchIndex(a.text(0), 1), nil
+	} else if re.MatchString("") { // Go skips an empty match that follows another match
+		return nil, errors.New("with the flag g, a regular expression that matches the empty string is not supported: write + for *")
+	}
+	return re.FindAllStringSubmatchIndex(a.text(0), -1), nil
+}
+
+// allMatches returns the rows of regexp_matches as an array.
+func (b *binder) allMatches(args []value) value {
+	if len(args) < 2 || len(args) > 3 || slices.ContainsFunc(args, func(v value) bool { return !widens(v.kind, types.Varchar) }) {
+		b.noFunction("regexp_matches", args)
+	}
+	texts := make([]expr.Expr, len(args))
+	for i, v := range args {
+		texts[i] = b.known(v).x
+	}
+	return b.of(b.open("regexp_matches", arrayOf(arrayOf(text)), true, func(*time.Location) expr.Scalar {
+		compiled := &kept{}
+		return func(values []types.Value) (types.Value, error) {
+			a := arguments{values: values, kept: compiled}
+			matches, err := matchesOf(a, a.textOr(2, ""), true)
+			rows := make([]types.Value, len(matches))
+			for i, m := range matches {
+				var groups []types.Value
+				for g := min(2, len(m)-2); g < len(m); g += 2 { // without groups, the whole match
+					groups = append(groups, a.text(0)[m[g]:m[g+1]])
+				}
+				rows[i] = groups
+			}
+			return rows, err
+		}
+	}, texts...))
+}
+
 var replacementEscape = regexp.MustCompile(`\\[1-9&\\]`)
 
 func regexpReplace(a arguments) (types.Value, error) {
 	s, with, flags := a.text(0), a.text(2), a.textOr(3, "")
-	re, err := longest(a, strings.ReplaceAll(flags, "g", ""), strings.Contains(with, `\`))
+	matches, err := matchesOf(a, flags, strings.Contains(with, `\`))
 	if err != nil {
 		return nil, err
 	}
-	matches := 1
-	if strings.Contains(flags, "g") {
-		matches = -1
-		if re.MatchString("") { // Go skips an empty match that follows another match
-			return nil, errors.New("with the flag g, a regular expression that matches the empty string is not supported: write + for *")
-		}
-	}
 	var out strings.Builder
 	end, escapes := 0, replacementEscape.FindAllStringIndex(with, -1)
-	for _, m := range re.FindAllStringSubmatchIndex(s, matches) {
+	for _, m := range matches {
 		out.WriteString(s[end:m[0]])
 		written := 0
 		for _, e := range escapes {

@@ -95,10 +95,19 @@ func assemble(f [7]int, k types.Kind, zone *time.Location) (types.Value, error) 
 	return momentOf(time.Date(f[0], time.Month(f[1]), f[2], f[3], f[4], f[5], f[6]*1000, time.UTC), k, zone)
 }
 
-// namedZone refuses abbreviations and offsets: PostgreSQL has its own list of the first, and reverses the sign of the second.
+// zoneAbbreviations are the hours east of UTC of some abbreviations, as in PostgreSQL's default list. They have no summer time.
+var zoneAbbreviations = map[string]int{
+	"PST": -8, "PDT": -7, "MST": -7, "MDT": -6, "CST": -6, "CDT": -5, "EST": -5, "EDT": -4, "BST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3,
+	"JST": 9,
+}
+
+// namedZone refuses other abbreviations, and offsets: PostgreSQL has its own list of the first, and reverses the sign of the second.
 func namedZone(name string) (*time.Location, error) {
 	if strings.EqualFold(name, "UTC") || strings.EqualFold(name, "GMT") {
 		return time.UTC, nil
+	}
+	if hours, ok := zoneAbbreviations[strings.ToUpper(name)]; ok {
+		return time.FixedZone(name, hours*3600), nil
 	}
 	zone, err := time.LoadLocation(name)
 	if err != nil || !strings.Contains(name, "/") {
