@@ -91,11 +91,14 @@ func TestColumnsFollowTheClock(t *testing.T) {
 			CREATE MATERIALIZED VIEW ages AS WITH p AS (SELECT now() AS t) SELECT sum(floor(extract(epoch FROM t - ts) / 20))::int FROM due, p;
 			CREATE MATERIALIZED VIEW stamped AS SELECT g, now() AS t FROM due;
 			CREATE MATERIALIZED VIEW fixed AS SELECT 4 + count(*) FROM generate_series(0, extract(minute FROM now())::int);
+			CREATE MATERIALIZED VIEW recent AS SELECT count(*) AS n, to_char(max(m), 'MI') AS m
+				FROM due, generate_series(now(), now() - interval '2 min', '-1 min') m WHERE g = 'b';
 			SET 'table.exec.join-clock' = 'false';
 			CREATE MATERIALIZED VIEW frozen AS SELECT g, extract(minute FROM now())::int AS m FROM due`, start.Format(time.RFC3339)), "")
 		const all = "SELECT * FROM minutes ORDER BY g; SELECT * FROM late ORDER BY 1; SELECT * FROM ages; SELECT * FROM fixed"
 		s.await(all, "a|0 b|0 f|1 t|1 -1 5") // a is late already, although its time is after the start of the minute
 		s.await(all, "a|1 b|1 t|2 1 6")
+		s.await("TABLE recent", "3|01")
 		s.expect("SELECT max(m) FROM frozen; SELECT max(extract(minute FROM t))::int FROM stamped", "0 0")
 		addInput(t, dir, "2", "a,60\n")
 		s.await(all, "a|1 b|1 f|1 t|1 -2 6")

@@ -108,7 +108,8 @@ func (p *parser) jsonRecords(start ast.Pos, c *ast.Call) ast.TableExpr {
 	if strings.HasSuffix(name, "set") {
 		objects.Name = family + "_array_elements"
 	}
-	s := &ast.Select{At: c.At, From: &ast.Unnest{At: c.At, Args: []ast.Expr{objects}, Alias: ast.Alias{Name: "$records", Columns: []string{"$record"}}}}
+	records := ast.Alias{Name: "$records", Columns: []string{"$record"}}
+	s := &ast.Select{At: c.At, From: &ast.Unnest{At: c.At, Args: []ast.Expr{objects}, Alias: records}}
 	p.accept("AS")
 	if !p.isSymbol("(") {
 		name = p.ident("a table's")
@@ -117,7 +118,7 @@ func (p *parser) jsonRecords(start ast.Pos, c *ast.Call) ast.TableExpr {
 	for more := true; more; more = p.acceptSymbol(",") {
 		column := p.label("a column's")
 		key := &ast.Literal{At: c.At, Kind: ast.String, Text: column}
-		member := operationOf(c, "JSON FIELD TEXT", refTo(c, "$records", "$record"), key)
+		member := operationOf(c, "JSON FIELD TEXT", refTo(c, records.Name, records.Columns[0]), key)
 		cast := p.dialectCast(start, member)
 		if cast.To.Kind == types.Array {
 			refuseInDialect(cast, "an array as a column of "+c.Name.Last())

@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/plan"
 )
 
-// A join with the clock is planned only where it is exact, and never without its setting.
+// A join with the clock follows a condition only where that is exact, and never without its setting.
 func TestWhatAJoinWithTheClockFollows(t *testing.T) {
 	c := tables{}
 	c.add(t, "CREATE TABLE s (k INT, z STRING, ts TIMESTAMP(3))", "")
@@ -32,7 +32,8 @@ func TestWhatAJoinWithTheClockFollows(t *testing.T) {
 		"s WHERE k = extract(hour FROM now() + k * interval '1 s')":                         false,
 		"s WHERE z = to_char(now(), 'MI:SS')":                                               false,
 		"s WHERE z = to_char(now(), z)":                                                     false,
-		"s, generate_series(now() - interval '7d', now(), '1d') d":                          false,
+		"s, generate_series(now() - interval '7d', now(), '1d') d":                          true,
+		"s, generate_series(ts, now(), '1d') d":                                             true,
 		"s LEFT JOIN s u ON s.ts > now() OR u.ts > now()":                                   false,
 	} {
 		parsed, err := parser.Query("POSTGRES (SELECT 1 FROM " + from + ")")

@@ -67,7 +67,7 @@ func (q *Query) CheckMaintained(rerun bool) (warnings []string, err error) {
 	order := logical.InputsFirst(q.node)
 	if slices.ContainsFunc(order, (*logical.Node).IsClockTable) {
 		warnings = append(warnings, "the query is joined with the clock: one subtask computes all its rows again whenever the date or the "+
-			"time that it uses changes, at most once a minute")
+			"time that it uses changes, at most once a minute, so a value that depends on the seconds may be a minute old")
 	}
 	for _, n := range order {
 		if !n.IsGlobalAggregate() {

@@ -156,9 +156,10 @@ var grammar = map[string][2]string{
 		"{T} NOT SIMILAR TO {T};{T} SIMILAR TO 'a#%_' ESCAPE '#';regexp_like({T}, {RE}, 'i');regexp_substr({T}, {RE});" +
 		"jsonb_set({JB}, {PATH}, {DOC});jsonb_set({JB}, {PATH}, {JB}, false);{JB} #- {PATH};jsonb_exists({JB}, {T});" +
 		"({RI})::text;{RI} @> {RI};{RI} && {RI};id <@ {RI};lower({RI});upper({RS});isempty({RS});upper_inf({RS});lower_inf({RI});" +
-		"({RS})::text;{RS} && {RS};{RS} <@ {RS};{RS} @> {S};daterange({D}, {D}, {BR})::text;daterange(d, NULL) @> {D};tstzrange({M}, NULL) @> {Z}"},
-	"QE": {"", "SELECT {EX} FROM t ORDER BY id;SELECT {EX} FROM t ORDER BY id;SELECT {EX} FROM t WHERE id = 1;SELECT {EX} FROM t WHERE id = 5;" +
-		"SELECT {EX} FROM t WHERE id = 2;SELECT {EX} FROM t WHERE id = 4;{QF}"},
+		"({RS})::text;{RS} && {RS};{RS} <@ {RS};{RS} @> {S};daterange({D}, {D}, {BR})::text;daterange(d, NULL) @> {D};" +
+		"tstzrange({M}, NULL) @> {Z}"},
+	"QE": {"", "SELECT {EX} FROM t ORDER BY id;SELECT {EX} FROM t ORDER BY id;SELECT {EX} FROM t WHERE id = 1;" +
+		"SELECT {EX} FROM t WHERE id = 5;SELECT {EX} FROM t WHERE id = 2;SELECT {EX} FROM t WHERE id = 4;{QF}"},
 	"QF": {"", "SELECT bit_or({I}), bit_and({I}) FILTER (WHERE {B}), bit_xor({I}) FROM t;SELECT count(DISTINCT ({A}, {A})) FROM t;" +
 		"SELECT nth_value({E}, 2) OVER (ORDER BY id ROWS {FRAME}) FROM t ORDER BY id;" +
 		"SELECT id, g.* FROM t, generate_series(1, {K}) WITH ORDINALITY g ORDER BY 1, 2;" +

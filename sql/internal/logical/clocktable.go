@@ -43,7 +43,7 @@ func (p *Planner) joinClock(in *Node, all []Bound, areColumns bool) (*Node, []Bo
 	var watched []expr.Expr
 	for i, b := range all {
 		x := expr.Rewrite(b.X, func(x expr.Expr) expr.Expr {
-			if postgres.TruncatesClock(x) {
+			if postgres.TruncatesClock(x) || postgres.IsCalendar(x) { // both ends of a calendar need the same time
 				return expr.AtTime(x, now)
 			}
 			return nil

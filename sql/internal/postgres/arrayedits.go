@@ -71,7 +71,8 @@ func (b *binder) catenated(l, r value) value {
 // position is array_position, which also finds a null.
 func (b *binder) position(array, x value) value {
 	t := b.elementType(array)
-	if alike := t.IsWhole() && isWhole(x.kind) || isPlainText(t) && x.kind == types.Varchar || t.Kind == types.Date && x.kind == t.Kind; !alike {
+	alike := t.IsWhole() && isWhole(x.kind) || printsElements(t) && x.kind == t.Kind
+	if !alike {
 		b.fail("array_position is supported for integers, strings and dates, not for %s in an array of %v", nameOf(x.kind), t)
 	}
 	return b.of(b.lenient("array_position", types.Of(types.Int), func(a []types.Value) (types.Value, error) {

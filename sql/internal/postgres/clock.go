@@ -32,6 +32,12 @@ func TruncatesClock(x expr.Expr) bool {
 	return false
 }
 
+// IsCalendar reports whether x is the array of a generate_series that depends on the clock, and on no column.
+func IsCalendar(x expr.Expr) bool {
+	c, ok := x.(*expr.Call)
+	return ok && strings.HasPrefix(c.Name, "generate_series") && expr.ReadsClock(c) && len(expr.Columns(c)) == 0
+}
+
 // shiftsClock reports whether argument i is the current time plus some whole minutes, and no other argument reads the clock.
 func shiftsClock(of *expr.Call, i int) bool {
 	c, ok := of.Args[i].(*expr.Call)

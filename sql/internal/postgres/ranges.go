@@ -90,7 +90,8 @@ func (s span) text(k types.Kind) string {
 		}
 		return format(v, k, time.UTC)
 	}
-	return map[bool]string{true: "[", false: "("}[s.hasLow] + bound(s.low) + "," + bound(s.high) + map[bool]string{true: "]", false: ")"}[s.hasHigh]
+	opening, closing := map[bool]string{true: "[", false: "("}[s.hasLow], map[bool]string{true: "]", false: ")"}[s.hasHigh]
+	return opening + bound(s.low) + "," + bound(s.high) + closing
 }
 
 // spanOf reads the text of a range, which is canonical.
