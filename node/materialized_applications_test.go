@@ -76,6 +76,14 @@ func TestRangesAndAddressesOfASource(t *testing.T) {
 	f.s.expect("SELECT to_jsonb(open) FROM src.d.t", "!the source's type tstzrange")
 }
 
+func TestGroupsOfATSVector(t *testing.T) {
+	f := followSource(t, false, "")
+	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY, v tsvector);
+		INSERT INTO d.t VALUES (1, 'a:1 b'), (2, 'b a:1'), (3, 'a:2 b'), (4, 'a:1A b')`)
+	f.follow("SELECT min(id) AS id, count(*) AS n FROM d.t GROUP BY v")
+	f.after("UPDATE d.t SET v = 'b a:2' WHERE id = 1")
+}
+
 func TestWholeRowsOfASource(t *testing.T) {
 	f := followSource(t, false, "")
 	f.exec(`CREATE TABLE d.t (id int PRIMARY KEY, name text); CREATE TABLE d.u (id int PRIMARY KEY, owner int, note text, day date);

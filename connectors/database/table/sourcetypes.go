@@ -171,7 +171,7 @@ func (p *changesTable) classOf(name string, isEnum bool) plan.TypeClass {
 	case name == "bpchar":
 		return plan.PaddedClass
 	case is("uuid inet inet4 inet6 cidr macaddr macaddr8 bit varbit money oid pg_lsn int2 int4 int8 bool date daterange int4range int8range"),
-		name == "ltree":
+		is("ltree tsvector"):
 		return plan.CanonicalClass
 	}
 	return plan.OpaqueClass

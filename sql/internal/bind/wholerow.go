@@ -75,7 +75,7 @@ func rowOperand(e ast.Expr, sc *scope) (x ast.Expr, _ *leaf) {
 	case *ast.Star:
 		name = x.Table
 	case *ast.Ref:
-		if _, isColumn, err := sc.lookup(x.Name); !isColumn && err == nil {
+		if _, isColumn, err := sc.lookup(x.Name); !isColumn && err == nil { // binding reports an ambiguous name
 			name = &x.Name
 		}
 	}
