@@ -32,9 +32,11 @@ func (j *job) watchWork() {
 // workWatch notices the work of a subtask: records, watermarks, and the timers and helper goroutines of its operators. A poll that
 // finds nothing is no work.
 type workWatch struct {
-	watched bool      // the master has asked for reports
-	worked  bool      // since the last barrier
-	timerAt flow.Time // the earliest time that an operator has given to WakeAt; flow.MaxTime for none
+	watched bool // the master has asked for reports
+	worked  bool // since the last barrier
+	// catchingUp says that the disk may have work left from before the last checkpoint.
+	catchingUp bool
+	timerAt    flow.Time // the earliest time that an operator has given to WakeAt; flow.MaxTime for none
 	// measured says that the subtask has done no work since its heap was measured. Any goroutine may read it.
 	measured atomic.Bool
 }
@@ -64,4 +66,15 @@ func (s *subtask) watchWork() {
 
 func (s *subtask) reportWork() {
 	s.env.send(s.job, requestSplits{Subtask: s.id, UID: needPrefix, Attempt: s.attempt(), Request: workRequest})
+}
+
+// catchUp, from a subtask's mailbox to the subtask, asks for a turn of state.Cold.CatchUp. It comes only if nothing else is to be done.
+type catchUp struct{}
+
+func (s *subtask) catchUp() {
+	more, unsaved := s.cold.CatchUp()
+	s.work.catchingUp = more
+	if unsaved {
+		s.noteWork()
+	}
 }

@@ -270,7 +270,7 @@ func kindOf(msg any) uint32 {
 		return kindFrame
 	case poll:
 		return kindPoll
-	case resume, iterate:
+	case resume, iterate, catchUp:
 		return kindResume
 	case idle:
 		return kindIdle

@@ -186,6 +186,8 @@ func (s *subtask) Receive(c actor.Context) {
 	case iterate:
 		s.noteWork()
 		s.runner.Iterate()
+	case catchUp:
+		s.catchUp()
 	case poll:
 		s.poll()
 	case idle:
@@ -353,6 +355,9 @@ func (s *subtask) Next(pendingOnly bool) any {
 		return idle{}
 	}
 	s.runner.Starved()
+	if s.work.catchingUp && s.cold != nil {
+		return catchUp{}
+	}
 	return nil
 }
 

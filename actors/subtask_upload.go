@@ -37,9 +37,6 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		reusable = new(s.reusable)
 	}
 	s.outbox.urgent, s.work.worked = false, false
-	if snap.Unsettled() { // otherwise the first change after a burst would wait for a checkpoint of the whole table
-		s.noteWork()
-	}
 	var err error
 	master, completed, reported := s.job, s.completed, false
 	report := func() {
@@ -66,6 +63,10 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		}
 		if s.cold != nil && snap.Shared() {
 			s.cold.Wrote(b.Checkpoint, snap.Lineage(path.Base(ack.Info.File), ack.Info.Size, ack.Info.Sum))
+			s.work.catchingUp = true
+		}
+		if snap.Unsettled() { // otherwise the first change after a burst would wait for a large checkpoint
+			s.noteWork()
 		}
 		if reusable != nil && reusable.checkpoint > s.reusable.checkpoint {
 			s.reusable = *reusable

@@ -50,6 +50,14 @@ type PacedDisk interface {
 	Paused() bool
 }
 
+// LazyDisk is a Disk that works only when it is called. What a burst of writes has left undone would fall to the next small changes.
+type LazyDisk interface {
+	// CatchUp is Work. It reports whether there was any.
+	CatchUp() (worked bool, err error)
+	// Unsaved reports whether it has much that the next checkpoint must upload, although the subtask changes nothing.
+	Unsaved() bool
+}
+
 // DiskView is what a Disk had at some moment. Any one goroutine may use it.
 type DiskView interface {
 	// Scan visits the entries with from ≤ key < to in the order of their keys.
@@ -84,13 +92,14 @@ type Cold struct {
 	Periodic bool
 	written  map[flow.CheckpointID][]SharedFile // what checkpoints consist of that others may build on
 
-	upload     StepwiseUpload // of checkpoint uploading, until its rows are installed; else nil
-	uploading  flow.CheckpointID
-	installing bool // that checkpoint is written
-	shared     int  // how many incremental checkpoints were begun
-	replaced   bool // Replaces was called
-	adopted    int
-	input      int64 // bytes of records since the tables were last made to measure
+	upload      StepwiseUpload // of checkpoint uploading, until its rows are installed; else nil
+	uploading   flow.CheckpointID
+	installing  bool // that checkpoint is written
+	shared      int  // how many incremental checkpoints were begun
+	replaced    bool // Replaces was called
+	adopted     int
+	evictedIdle bool  // CatchUp has evicted rows, and has not yet said so
+	input       int64 // bytes of records since the tables were last made to measure
 }
 
 // NewCold makes a Cold for the tables of one subtask.
@@ -110,6 +119,30 @@ func (c *Cold) MakeRoom() {
 		t.evictAhead()
 	}
 	mustDisk(c.disk.Work())
+}
+
+// CatchUp does a few milliseconds of the work that writes and checkpoints have left, and reports whether to call it again. unsaved says
+// that the result is worth a checkpoint. The subtask calls it like MakeRoom, but after a checkpoint and while it has no input.
+func (c *Cold) CatchUp() (more, unsaved bool) {
+	if c.installing {
+		c.install()
+		return true, false
+	}
+	// Each checkpoint has all unsaved rows of a shard again, for as long as its eviction lasts.
+	if slices.ContainsFunc(c.tables, (*coldRows).evictAhead) {
+		more, c.evictedIdle = true, true
+	}
+	d, isLazy := c.disk.(LazyDisk)
+	if isLazy {
+		worked, err := d.CatchUp()
+		mustDisk(err)
+		more = more || worked
+	}
+	if more {
+		return true, false
+	}
+	unsaved, c.evictedIdle = c.evictedIdle || isLazy && d.Unsaved(), false
+	return false, unsaved
 }
 
 // NoteInput tells about how many bytes of records the subtask has got. Tables otherwise measure themselves by the number of rows and

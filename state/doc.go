@@ -70,6 +70,9 @@
 // the result is split into new partitions. Each new byte earns the credit to rewrite two uploaded bytes. Without credit
 // a compaction waits, until the partition has so many runs or bytes that writes stall.
 //
+// The subtask does all of that between batches. After an incremental checkpoint it also does so while it has no input (Cold.CatchUp),
+// and asks for another checkpoint if that has rewritten much. So a burst pays for its own merges and uploads, and not the next change.
+//
 // # Files
 //
 //	snapshot files   snapshot.go, snapshotfile.go, compress.go, frozen.go, image.go

@@ -22,8 +22,9 @@ func (c *coldRows) makeRoom() {
 	}
 }
 
-// evictAhead does a piece of the work of makeRoom before memory is short, so that a large shard causes no long pause.
-func (c *coldRows) evictAhead() {
+// evictAhead does a piece of the work of makeRoom before memory is short, so that a large shard causes no long pause. It reports
+// whether that was due.
+func (c *coldRows) evictAhead() bool {
 	const (
 		slackShare  = 32 // of the room
 		copiesShare = 4  // of the room: for the rows that are copied while a snapshot is written
@@ -31,7 +32,7 @@ func (c *coldRows) evictAhead() {
 	)
 	room, own, before := c.budget.room(), c.reading.Memory, c.rowsSeen
 	if c.rowsSeen = math.MaxInt; c.pinned || !c.budget.above(room-room/(pace-1), own) {
-		return
+		return false
 	}
 	c.rowsSeen = c.keys.Len()
 	rowBytes, largest := own/int64(max(c.rowsSeen, 1)), c.largestShard()
@@ -40,17 +41,18 @@ func (c *coldRows) evictAhead() {
 		slack = max(slack, room/copiesShare)
 	}
 	if !c.budget.above(room-slack, own) {
-		return
+		return false
 	}
 	if c.cursor == 0 && 2*c.keys.rowsOf(largest) > c.rowsSeen { // the others would free too little
 		c.hand = largest
 	}
 	if !c.aim() {
-		return
+		return false
 	}
 	if c.cursor = c.writeBack(c.cursor, max(evictedBytes, pace*max(c.rowsSeen-before, 0)*int(rowBytes+evictedRowCost))); c.cursor == none {
 		c.evict()
 	}
+	return true
 }
 
 func (c *coldRows) largestShard() (largest int) {

@@ -106,6 +106,8 @@ type RunTarget struct {
 	Older     []SharedFile
 	MaxFiles  int
 	SmallFile int64
+	// Postponed, unless it is nil, is called if the checkpoint leaves some of that merging to the next ones.
+	Postponed func()
 }
 
 // maxSmallFiles is on how many small files a checkpoint builds.
@@ -274,8 +276,8 @@ func (c *Cold) sharedAs(name string, size int64) SharedFile {
 // Shared reports whether later snapshots may build on s.
 func (s *Snapshot) Shared() bool { return s.upload != nil && !s.alone }
 
-// Unsettled reports whether s has a large table in full, because much of it has changed. Once the changes end, a checkpoint writes
-// that table again, as runs.
+// Unsettled reports whether the next checkpoint has much to write even without changes. Either s has a large table in full, because much
+// of it has changed, and that is written again as runs. Or s builds on files that are mostly garbage, which is known when it was written.
 func (s *Snapshot) Unsettled() bool { return s.unsettled }
 
 // Lineage is what a checkpoint consists of whose snapshot s was written into a file of that name.

@@ -100,6 +100,7 @@ func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 	before := w.size
 	directories, older, err := s.upload.Write(RunTarget{
 		Name: s.sharedName(), Write: w.extend, Offset: w.size, Older: s.older, MaxFiles: maxOlder, SmallFile: s.smallFile,
+		Postponed: func() { s.unsettled = true },
 	})
 	s.older, s.newRuns = older, w.size > before
 	if err != nil {

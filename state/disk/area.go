@@ -25,6 +25,7 @@ type area struct {
 	written      int          // bytes that have gone into write buffers and files: a measure of work
 	credit       int          // bytes of uploaded runs that compactions may rewrite
 	checkpointed int          // bytes of write buffers that a checkpoint has uploaded; Work flushes them first
+	unsaved      int          // bytes of the runs that flushes and merges have written since the last barrier
 
 	segments   []*segment // runs are appended to the last
 	incoming   *segment   // the file of a checkpoint whose runs are being installed, or nil
@@ -224,4 +225,5 @@ func (a *area) account(n int64) {
 var (
 	_ state.SharingDisk   = (*area)(nil)
 	_ state.ReadAheadDisk = (*area)(nil)
+	_ state.LazyDisk      = (*area)(nil)
 )

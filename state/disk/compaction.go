@@ -37,6 +37,16 @@ func (a *area) Work() error {
 	return a.failed
 }
 
+// CatchUp implements state.LazyDisk.
+func (a *area) CatchUp() (worked bool, err error) {
+	due, written := len(a.todo) > 0 || a.checkpointed > 0, a.written
+	err = a.Work()
+	return due || a.written != written, err
+}
+
+// Unsaved implements state.LazyDisk. Less than a run's worth is left to the next change.
+func (a *area) Unsaved() bool { return a.unsaved+a.buffered > a.store.sizes.minFlush }
+
 // pickWithinCredit is pickRuns limited by the compaction credit, which it spends. This keeps checkpoints of even size
 // when all partitions need compaction at once. Without credit it picks nothing until the partition has stallRuns runs,
 // and then only the newest runs of similar size. At twice that number, or at the stall size, it ignores the credit.
@@ -143,6 +153,7 @@ func (a *area) finishRun(w *runWriter, t *tree, runs []*run) []*run {
 	if a.failed = a.place(t, r, data); a.failed != nil {
 		return runs
 	}
+	a.unsaved += len(data)
 	return append(runs, r)
 }
 

@@ -40,6 +40,7 @@ type freshRun struct {
 func (a *area) NewUpload() state.DiskUpload {
 	a.checkpointed, a.credit = a.buffered, min(a.credit, stallPartitions*a.store.layout(true).partition)
 	a.flushCheckpointed()
+	a.unsaved = 0
 	u := &upload{area: a, reading: a.newView(), awaiting: a.newView(), byNumber: map[int]*frozenTree{}}
 	return packing.NewUpload(u, a.store.sizes.partition, int64(a.store.sizes.partition))
 }

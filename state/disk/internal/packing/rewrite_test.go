@@ -73,3 +73,30 @@ func TestScalingInUploadsNothing(t *testing.T) {
 		t.Errorf("it builds on %d files of %d", len(older), len(to.Older))
 	}
 }
+
+// A burst turns most of each file into garbage. The checkpoints that free them say that more is to come, and the last one does not.
+func TestPostponedRewritingIsReported(t *testing.T) {
+	tables := new(fakeTables)
+	for range 100 {
+		tables.runs = append(tables.runs, new(Ref))
+	}
+	var files []state.SharedFile
+	checkpoint := func(name string) (postponed bool) {
+		u := NewUpload(tables, 0, 0)
+		_, older, _ := u.Write(state.RunTarget{Older: files, MaxFiles: 32, Postponed: func() { postponed = true }})
+		files = append([]state.SharedFile{{Name: name, Size: tables.written}}, older...)
+		u.Written(files[0])
+		return postponed
+	}
+	checkpoint("first")
+	tables.runs = tables.runs[:30]
+	for n := 0; checkpoint(fmt.Sprint(n)); n++ {
+		if n > len(tables.runs) {
+			t.Fatal("the rewriting does not end")
+		}
+	}
+	tables.runs[0] = new(Ref)
+	if checkpoint("change") || tables.written != runBytes {
+		t.Errorf("one changed run uploads %d MiB", tables.written>>20)
+	}
+}

@@ -79,6 +79,9 @@ func (u *upload) Write(to state.RunTarget) (directories [][]byte, older []state.
 		return nil, nil, err
 	}
 	u.writer.to, u.writer.plan = to, planRewrite(to, runs, u.slack)
+	if u.writer.plan.draining != (state.SharedFile{}) && to.Postponed != nil {
+		to.Postponed()
+	}
 	directories, err = u.Pack(&u.writer)
 	return directories, u.writer.plan.keep, err
 }
