@@ -87,6 +87,17 @@ func HashString(s string) uint64 {
 // HashBytes hashes the encoded form of a key; HashBytes(b) == HashString(string(b)).
 func HashBytes(b []byte) uint64 { return HashString(unsafe.String(unsafe.SliceData(b), len(b))) }
 
+// HashZeroAndWord is HashBytes of a zero byte followed by v in little-endian order. Writing those bytes and reading them as words would
+// stall the processor.
+func HashZeroAndWord(v uint64) uint64 {
+	const start = 9 * mulA % (1 << 64)
+	hi, lo := bits.Mul64(v<<8^start^mulC, mulA)
+	hi, lo = bits.Mul64(v>>56^hi^lo^mulB, mulA)
+	h := hi ^ lo
+	h = (h ^ h>>32) * mulB
+	return h ^ h>>29
+}
+
 func load64(s string) uint64 {
 	_ = s[7]
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |

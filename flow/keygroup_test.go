@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/bits"
@@ -126,6 +127,15 @@ func TestRangeCoversAllGroupsOnce(t *testing.T) {
 	}
 	for _, parallelism := range []int{1, 2, 3, 7, 100, 1000, 32767, MaxKeyGroups} {
 		check(parallelism, MaxKeyGroups)
+	}
+}
+
+func TestHashZeroAndWordIsHashBytes(t *testing.T) {
+	for i := range uint64(1000) {
+		v := HashUint64(i) >> (i % 64)
+		if got, want := HashZeroAndWord(v), HashBytes(binary.LittleEndian.AppendUint64([]byte{0}, v)); got != want {
+			t.Fatalf("%#x has the hash %#x, and not %#x", v, got, want)
+		}
 	}
 }
 

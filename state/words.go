@@ -6,6 +6,7 @@ import "unsafe"
 type wordRound struct {
 	home   [probeKeys]*bucket
 	row    [probeKeys]unsafe.Pointer // the likely row, or any
+	number [probeKeys]uint32         // of that row, or none; only RawTable.likelyRows sets it
 	none   [probeKeys]uint8          // 1: there is no likely row
 	missed [probeKeys]uint8          // the keys whose row is another
 }
@@ -67,6 +68,14 @@ func (t *shard) locate(hashes []uint64, l *wordRound, sink *uint64) {
 
 // locate is shard.locate for many shards.
 func (s *RawTable) locate(hashes []uint64, l *wordRound) {
+	s.likelyRows(hashes, l)
+	if s.cold != nil {
+		s.touchRows(hashes, &l.number)
+	}
+}
+
+// likelyRows is locate for rows that are only read.
+func (s *RawTable) likelyRows(hashes []uint64, l *wordRound) {
 	hashes = hashes[:min(len(hashes), probeKeys)]
 	var shards [probeKeys]*shard
 	all, groups, from := s.shards, s.max, uint64(s.groups.From)
@@ -76,7 +85,7 @@ func (s *RawTable) locate(hashes []uint64, l *wordRound) {
 		shards[i], l.home[i] = t, seg.bucket(seg.home(h&tagMask))
 	}
 	s.batch.sink += touch(l.home[:len(hashes)])
-	var rows [probeKeys]uint32
+	rows := &l.number
 	for i, h := range hashes {
 		b := l.home[i]
 		slots := b.slots(markOf(h & tagMask))
@@ -89,9 +98,6 @@ func (s *RawTable) locate(hashes []uint64, l *wordRound) {
 		} else {
 			l.row[i], l.none[i] = all[0].empty, 1
 		}
-	}
-	if s.cold != nil {
-		s.touchRows(hashes, &rows)
 	}
 }
 

@@ -1,8 +1,10 @@
 package disk
 
 import (
+	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"testing"
 	"weak"
 
@@ -120,5 +122,92 @@ func TestATableSettlesInTheCheckpointAfterABurst(t *testing.T) {
 		if s.Unsettled() != step.unsettled || s.InRuns("op", "sums") != step.inRuns {
 			t.Errorf("checkpoint %d: unsettled %v, in runs %v", id, s.Unsettled(), s.InRuns("op", "sums"))
 		}
+	}
+}
+
+// A burst leaves write buffers, merges and a half evicted shard. None of that may fall to the checkpoints of later changes.
+func TestCatchingUpLeavesNothingToSmallChanges(t *testing.T) {
+	for _, memory := range []int64{256 << 10, 16 << 20} {
+		a := smallArea(t)
+		a.store.sizes = defaultSizes
+		c, keys := newCheckpointed(t, a, memory), int64(0)
+		var id flow.CheckpointID
+		// checkpoint returns the size of its file. It then acts as a subtask without input.
+		checkpoint := func() (_ int64, again bool) {
+			s := new(state.Snapshot)
+			id++
+			c.cold.Share(s, id, max(id-1, 1))
+			c.table.Rows.Snapshot(s, state.Section{Operator: "op", Name: "sums"})
+			c.cold.MakeRoom()
+			size, sum, err := s.WriteFile(io.Discard)
+			must(t, err)
+			c.cold.Wrote(id, s.Lineage(fmt.Sprint(id), size, sum))
+			for more := true; more; {
+				more, again = c.cold.CatchUp()
+			}
+			return size, again || s.Unsettled()
+		}
+		add := func(k int64) {
+			v, _ := c.table.Upsert(c.key.Hash(&k), &k)
+			*v++
+		}
+		for ; keys < 100_000 || a.written == 0; keys++ { // with more memory, the burst ends when the first eviction begins
+			add(keys)
+			if keys%100 == 0 {
+				c.cold.MakeRoom()
+			}
+		}
+		for again := true; again; {
+			_, again = checkpoint()
+			if id > 10 {
+				t.Fatalf("%d keys: the state does not settle", keys)
+			}
+		}
+		var sizes []int64
+		for k := range int64(4) {
+			add(k)
+			size, again := checkpoint()
+			sizes = append(sizes, size)
+			if again {
+				t.Errorf("%d keys: change %d asks for a second checkpoint", keys, k)
+			}
+		}
+		for range 100 {
+			checkpoint()
+		}
+		if idle, _ := checkpoint(); slices.Max(sizes) > idle+int64(a.store.sizes.minFlush) {
+			t.Errorf("%d keys: the checkpoints of single changes have %d bytes, and one without changes has %d", keys, sizes, idle)
+		}
+	}
+}
+
+func TestFindLikelyAgreesWithGet(t *testing.T) {
+	key, err := codec.KeyFor[uint64]()
+	must(t, err)
+	table := state.NewKeyedTable(key, codec.MustFor[string](), flow.KeyGroupRange{To: 8}, 8)
+	cold := state.NewCold(smallArea(t), state.NewBudget(64<<10))
+	table.Rows.Cool(cold)
+	var keys, hashes []uint64
+	for k := range uint64(6000) {
+		keys, hashes = append(keys, k), append(hashes, key.Hash(&k))
+		if k%2 == 1 {
+			v, _ := table.Upsert(key.Hash(&k), &k)
+			*v = fmt.Sprint(k)
+			cold.MakeRoom()
+		}
+	}
+	values, found := make([]*string, len(keys)), 0
+	state.FindLikely(table, hashes, keys, values)
+	for k, v := range values {
+		if v == nil {
+			continue
+		}
+		found++
+		if k%2 == 0 || *v != fmt.Sprint(k) {
+			t.Errorf("key %d has %q", k, *v)
+		}
+	}
+	if inMemory := table.Rows.Len(); inMemory == 0 || found < inMemory*9/10 {
+		t.Errorf("%d of %d rows in memory were found", found, inMemory)
 	}
 }

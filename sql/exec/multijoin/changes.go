@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
@@ -273,6 +274,9 @@ func (o *operator) applyUpdates(updates []indexUpdate) {
 			}
 		}
 		o.selected = own
+		if x.locators.width < 8 { // a wider locator changes with the row
+			own = o.cancelUpdates(own)
+		}
 		x.locators.readAhead(len(own), func(i int) uint32 { return own[i].hash })
 		var room [8]byte
 		for group := range slices.Chunk(own, accessGroup) {
@@ -289,6 +293,37 @@ func (o *operator) applyUpdates(updates []indexUpdate) {
 			o.trim(len(group))
 		}
 	}
+}
+
+// cancelUpdates drops the pairs of updates that remove a locator from a bucket and add it again, as an update of a row does that keeps
+// its keys. The removals of a round precede its additions.
+func (o *operator) cancelUpdates(updates []indexUpdate) []indexUpdate {
+	removals := slices.IndexFunc(updates, func(u indexUpdate) bool { return u.sign == insertion })
+	if removals <= 0 {
+		return updates
+	}
+	// slots is an open-addressing table, at most half full. A slot has the position of a removal plus 1, or 0.
+	o.slots = rowdata.Resize(o.slots, 2<<bits.Len(uint(removals)))
+	clear(o.slots)
+	slots, mask := o.slots, uint32(len(o.slots)-1)
+	home := func(u indexUpdate) uint32 { return uint32(flow.HashUint64(uint64(u.locator)|uint64(u.hash))) & mask }
+	for i, u := range updates[:removals] {
+		at := home(u)
+		for slots[at] != 0 {
+			at = (at + 1) & mask
+		}
+		slots[at] = int32(i + 1)
+	}
+	const cancelled = insertion + 1
+	for i := removals; i < len(updates); i++ {
+		u := &updates[i]
+		for at := home(*u); slots[at] != 0 && u.sign == insertion; at = (at + 1) & mask {
+			if r := &updates[slots[at]-1]; r.sign == retraction && r.hash == u.hash && r.locator == u.locator {
+				r.sign, u.sign = cancelled, cancelled
+			}
+		}
+	}
+	return slices.DeleteFunc(updates, func(u indexUpdate) bool { return u.sign == cancelled })
 }
 
 // trim keeps state within its memory budget during a long step, after so many more accesses. No pointer to a page may be in use.

@@ -68,7 +68,7 @@ func (o *operator) probe(s *stage, heads []tupleHead, rows []string) (done int) 
 		group = heads[done:min(done+accessGroup, len(heads))]
 		o.group.load(table, len(group), true, func(i int) uint32 { return group[i].hash() }, entry)
 		for i, h := range group {
-			if !o.probeTuple(s, h, rows[done*s.width:][:s.width], &o.group.heads[i]) {
+			if !o.probeTuple(s, h, rows[done*s.width:][:s.width], i) {
 				return done
 			}
 			done++
@@ -86,8 +86,8 @@ func (s *stage) fetchesByRow() bool { return s.kind == stageFetch && !s.target.U
 // runs out first, the next call must pass the same tuple, and resumes at s.cursor.
 //
 // s.target is the input whose rows the stage looks for, whereas h.target says where to look: it has the hash of a
-// bucket, or a whole locator for a stageFetch. bucket is page 0 of that bucket.
-func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page) bool {
+// bucket, or a whole locator for a stageFetch. access is the tuple's position in o.group, which has the pages.
+func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, access int) bool {
 	if o.budget <= 0 {
 		return false
 	}
@@ -98,7 +98,7 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 		}
 		return true
 	}
-	c := &s.cursor
+	c, bucket := &s.cursor, &o.group.heads[access]
 	isEmpty := bucket.entries == "" && bucket.pages == 0 && !c.active
 	if isEmpty && !s.outer && (!s.seesDelta || !s.target.delta[s.path.sign].hasBucket(h.hash())) {
 		if s.evicts != nil {
@@ -118,10 +118,9 @@ func (o *operator) probeTuple(s *stage, h tupleHead, rows []string, bucket *page
 		c.entries = bucket.entries
 		c.number, c.last = 0, bucket.pages
 		if s.fetchesByRow() && bucket.pages > 0 {
-			// The lower half of the locator selects one page. The cursor starts just before it, so turnPage reads only
-			// that page.
-			c.last = pageOf(uint32(h.target), bucket.pages)
-			c.number = c.last - 1
+			// The lower half of the locator selects one page, which is the only one to read.
+			c.entries, c.number = o.group.further[o.group.places[access]].entries, c.last
+			o.trim(1)
 		}
 	}
 	var finished bool

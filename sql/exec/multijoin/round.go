@@ -14,7 +14,7 @@ import (
 const (
 	// A subtask collects between minRoundRows and maxRoundRows rows, or maxRoundBytes, before it refuses input. A barrier waits
 	// for two rounds, so it chooses the number for which a round takes about roundTime.
-	minRoundRows, maxRoundRows = 16, 8 << 10
+	minRoundRows, maxRoundRows = 16, 32 << 10
 	maxRoundBytes              = 4 << 20
 	maxRoundGrowth             = 16 // from one round to the next
 	roundTime                  = 250 * time.Millisecond

@@ -154,9 +154,7 @@ func (f *rowFormat) hash(row string, k key) uint32 {
 			cell = f.cell(row, k[0])
 		}
 		v, _ := varint(cell)
-		var packed [9]byte // the bitmap and the value
-		binary.LittleEndian.PutUint64(packed[1:], uint64(v))
-		return uint32(flow.HashBytes(packed[:])>>32) & hashMask
+		return uint32(flow.HashZeroAndWord(uint64(v))>>32) & hashMask // the bitmap and the value
 	}
 	var room [64]byte
 	return uint32(flow.HashBytes(f.appendKey(room[:0], row, k))>>32) & hashMask

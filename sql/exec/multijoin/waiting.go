@@ -339,12 +339,17 @@ func (o *operator) check(in *input, sides []*side, m move) {
 // announce tells each side at which a changed row may be needed about it. hash is that of the key by which its input is stored.
 func (o *operator) announce(in *input, row string, hash uint32) {
 	for _, s := range in.sides {
-		switch {
-		case s.neededBy == nil || hasNull(row, s.key):
-		case s.index == nil:
-			o.sendMove(moveAnnounce, s, hash, move{})
-		default:
-			o.sendMove(moveAnnounce, s, in.format.hash(row, s.key), move{})
+		if s.neededBy == nil || hasNull(row, s.key) {
+			continue
+		}
+		at := hash
+		if s.index != nil {
+			at = in.format.hash(row, s.key)
+		}
+		if o.phase == joining && o.subtaskOf(at) == o.ctx.Subtask { // it releases nothing, so it need not queue
+			s.arrivals = append(s.arrivals, at)
+		} else {
+			o.sendMove(moveAnnounce, s, at, move{})
 		}
 	}
 }
