@@ -94,6 +94,7 @@ var boundedQueries = map[exec.Bound]map[string]string{
 	exec.BoundBySize: {
 		"global aggregate": "SELECT COUNT(*), MAX(s), LAST_VALUE(s) FROM a",
 		"limit":            "SELECT id FROM a ORDER BY id DESC LIMIT 3",
+		"offset":           "SELECT id FROM a ORDER BY id OFFSET 2 ROWS",
 		"over rows":        "SELECT LAG(id) OVER (ORDER BY ts) FROM a",
 	},
 }
@@ -162,7 +163,7 @@ var endlessQueries = map[string]string{
 	"last value":           "SELECT hot, LAST_VALUE(s) FROM growing GROUP BY hot",
 	"distinct over":        "SELECT COUNT(DISTINCT id) OVER (PARTITION BY hot ORDER BY ts) FROM a",
 	"over changes":         "SELECT SUM(id) OVER (PARTITION BY hot ORDER BY id) FROM growing",
-	"offset":               "SELECT id FROM a ORDER BY id OFFSET 2 ROWS",
+	"offset":               "SELECT id FROM growing ORDER BY id OFFSET 2 ROWS",
 	"match without within": match("k", "ts", ""),
 	"stored rows":          "INSERT INTO stored SELECT id, s FROM a",
 	"temporal join":        "SELECT a.id, u.s FROM a JOIN versions FOR SYSTEM_TIME AS OF a.ts AS u ON a.id = u.id",

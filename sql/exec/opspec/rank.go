@@ -53,12 +53,19 @@ func (s *RankSpec) ResultTypes() []types.Type {
 // Capacity is the number of rows that a partition keeps; math.MaxInt for all.
 func (s *RankSpec) Capacity() int {
 	switch {
+	case s.OnlySkips():
+		return s.Offset
 	case !s.Updating || s.End == math.MaxInt:
 		return s.End
 	case s.OnlyMovesUp:
 		return s.End + 1 // between an UpdateBefore and its UpdateAfter, the extra row fills the last rank
 	}
 	return math.MaxInt
+}
+
+// OnlySkips reports whether a row that has passed the offset stays in the result as it is, so that it need not be stored.
+func (s *RankSpec) OnlySkips() bool {
+	return s.End == math.MaxInt && !s.Updating && !s.Number && s.DueColumn < 0 && !s.AtEnd
 }
 
 // StampsRows reports whether each row is stored with its arrival time, so that rows can expire one by one.

@@ -2,7 +2,7 @@
 //
 // The state of Top-N (topn.go) is the sorted rows of each partition. With append-only input, that is the first N. With
 // retractions it is all rows, because any of them may move up. If the planner has proved that updates only move rows up, one
-// more than N is enough. Deduplication is Top-N with N = 1.
+// more than N is enough. An OFFSET without a limit keeps only the skipped rows of append-only input. Deduplication is Top-N with N = 1.
 //
 // For the two rows with the highest score, without their rank in the result:
 //

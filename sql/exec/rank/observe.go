@@ -32,7 +32,7 @@ func (r *topN) Retention() exec.Retention {
 		// A partition is emitted and deleted when its window ends. With MarkEmitted its key would stay, marked as emitted,
 		// so that later rows of the key are dropped.
 		return exec.Retention{Bound: exec.BoundByWindow}
-	case s.End == math.MaxInt: // N has no limit
+	case s.End == math.MaxInt && !s.OnlySkips(): // N has no limit
 		return exec.RetainedDespiteTTL("every row", "add a LIMIT")
 	case s.Updating: // with retractions, any row may move up into the first N
 		return exec.RetainedByTTL(s.TTL, "every row until it is retracted", exec.AdviceTTL)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/flow"
@@ -67,4 +68,35 @@ func TestAStoredTailWithStampsIsRestored(t *testing.T) {
 		r = NewTopN(opspec.RankSpec{Types: ts, By: []rowdata.Order{{}}, End: 5, Updating: true, DueColumn: -1, TTL: 1000}).(*topN)
 		return exectest.InBatches(exectest.ByRow(r, ts, ts))
 	}, func() int { return len(r.tails.Trees()) })
+}
+
+func TestAnOffsetStoresOnlyTheSkippedRows(t *testing.T) {
+	ts := []types.Type{exectest.Integer, exectest.Integer}
+	for _, offset := range []int{0, 1, 2, 7, 300} {
+		rng := rand.New(rand.NewPCG(uint64(offset), 0))
+		var script []ot.Event
+		for i := range 1000 {
+			script = append(script, exectest.OneRow(0, fmt.Sprint(rng.IntN(200)-i/10, i)))
+		}
+		play := func(end int) (out []exectest.Change, stored int) {
+			var r *topN
+			s := ot.Setup{Disk: true, New: func() operators.Operator {
+				r = NewTopN(opspec.RankSpec{Types: ts, By: []rowdata.Order{{}}, Offset: offset, End: end, DueColumn: -1}).(*topN)
+				return exectest.InBatches(exectest.ByRow(r, ts, ts))
+			}}
+			h := ot.Open(t, s)
+			h.Do(script[:500]...)
+			h.Flush()
+			out = ot.Take[exectest.Change](h, 0)
+			h = exectest.Restart(t, h, s)
+			h.Do(script[500:]...)
+			h.Flush()
+			r.table.ForEach(func(_ string, v *topNState) { stored += v.rows.Len() })
+			return append(out, ot.Take[exectest.Change](h, 0)...), stored
+		}
+		want, _ := play(len(script)) // a limit that is never reached
+		if got, stored := play(math.MaxInt); !slices.Equal(got, want) || stored != offset {
+			t.Errorf("offset %d: %d rows are stored, and the output is\n%v, and not\n%v", offset, stored, got, want)
+		}
+	}
 }

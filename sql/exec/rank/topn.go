@@ -338,9 +338,12 @@ func (r *topN) insertDeferred(key string, part *rowstore.Bag, row rowstore.Row) 
 func (r *topN) insert(part *rowstore.Bag, row rowstore.Row) {
 	capacity := r.spec.Capacity() // how many rows a partition must keep
 	full := part.Len() >= capacity
+	skips := r.spec.OnlySkips()
 	switch {
+	case full && skips && (capacity == 0 || !r.precedes(row, r.rowAt(part, capacity-1))):
+		r.emitRow(operators.Insert, row, 0)
 	case full && !r.precedes(row, r.rowAt(part, part.Len()-1)): // the row can never enter the result
-	case full && part.List.N == 1: // deduplication: overwrite the only row
+	case full && part.List.N == 1 && !skips: // deduplication: overwrite the only row
 		r.emitReplacement(part.List.First, row, 0)
 		r.layout.Set(part.List.First, row)
 	default:
