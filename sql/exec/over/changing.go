@@ -31,6 +31,8 @@ type resultChanges struct {
 	retracted, added []overRow
 	dirty            []rowKey // the keys of the rows that were inserted or removed
 	lastOldSerial    int64    // higher serial numbers belong to the current batch
+	// See pagedchanges.go: the retractions that were emitted early, the additions in the tree, and the rows that have stayed last time.
+	early, inTree, left int
 }
 
 // applyChanges applies changes to a partition, replays the affected rows, and emits the results that differ.
@@ -56,8 +58,8 @@ func (o *overAggregate) applyChanges(key string, v *partition, changes []rowdata
 	if rows := (o.results - computed) / max(len(changes), 1); rows >= operators.CostlyRows {
 		opstate.NoteCostlyKey(o.ctx, o.spec.Types, o.spec.Partition, key, rows)
 	}
-	work := max(weightOf(changes), len(c.retracted))
-	o.emitChanges()
+	work := max(weightOf(changes), c.early+len(c.retracted))
+	o.emitChanges(key)
 	switch size := v.size(); {
 	case size == 0:
 		*v = partition{}
@@ -210,32 +212,13 @@ func (o *overAggregate) retractFrom(h *history, at int) {
 	}
 }
 
-// emitChanges emits the retractions and then the additions, except for those that cancel each other.
-func (o *overAggregate) emitChanges() {
+// emitChanges emits the retractions and then the additions of a partition, except for those that cancel each other.
+func (o *overAggregate) emitChanges(key string) {
 	c := &o.changes
-	slices.SortFunc(c.retracted, func(a, b overRow) int { return a.compare(b.rowKey) })
-	// Both lists are sorted. Only rows with the same sort key can cancel each other.
-	rest := c.added
-	for from := 0; from < len(c.retracted); {
-		sortKey := c.retracted[from].sortKey
-		to := from + 1
-		for to < len(c.retracted) && c.retracted[to].sortKey == sortKey {
-			to++
-		}
-		for len(rest) > 0 && rest[0].sortKey < sortKey {
-			rest = rest[1:]
-		}
-		n := 0
-		for n < len(rest) && rest[n].sortKey == sortKey {
-			n++
-		}
-		cancelPairs(c.retracted[from:to], rest[:n])
-		from, rest = to, rest[n:]
-	}
-	for _, r := range c.retracted {
-		if r.result != "" {
-			o.emitRow(operators.Delete, r.row, r.result)
-		}
+	c.sortRetracted()
+	o.emitRetractions(c.retracted, c.added)
+	if c.inTree > 0 {
+		o.emitFromTree(key)
 	}
 	for _, r := range c.added {
 		if r.result != "" {
@@ -245,9 +228,40 @@ func (o *overAggregate) emitChanges() {
 	clear(c.retracted)
 	clear(c.added)
 	clear(c.dirty)
-	c.retracted, c.added, c.dirty = c.retracted[:0], c.added[:0], c.dirty[:0]
+	*c = resultChanges{retracted: c.retracted[:0], added: c.added[:0], dirty: c.dirty[:0]}
 	if cap(c.retracted)+cap(c.added)+cap(c.dirty) > maxIdleChanges {
 		*c = resultChanges{}
+	}
+}
+
+func (c *resultChanges) sortRetracted() {
+	slices.SortFunc(c.retracted, func(a, b overRow) int { return a.compare(b.rowKey) })
+}
+
+// emitRetractions emits the retractions that no addition cancels, and clears the results of the additions that do.
+func (o *overAggregate) emitRetractions(retracted, added []overRow) {
+	// Both lists are sorted. Only rows with the same sort key can cancel each other.
+	rest := added
+	for from := 0; from < len(retracted); {
+		sortKey := retracted[from].sortKey
+		to := from + 1
+		for to < len(retracted) && retracted[to].sortKey == sortKey {
+			to++
+		}
+		for len(rest) > 0 && rest[0].sortKey < sortKey {
+			rest = rest[1:]
+		}
+		n := 0
+		for n < len(rest) && rest[n].sortKey == sortKey {
+			n++
+		}
+		cancelPairs(retracted[from:to], rest[:n])
+		from, rest = to, rest[n:]
+	}
+	for _, r := range retracted {
+		if r.result != "" {
+			o.emitRow(operators.Delete, r.row, r.result)
+		}
 	}
 }
 

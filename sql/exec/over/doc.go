@@ -17,7 +17,8 @@
 // changing.go serves an order that is not by time, where a row may arrive anywhere. It stores all rows with their
 // results (history.go), and recomputes from the nearest saved accumulators (marks.go) until the results agree again.
 // span.go has frames with FOLLOWING, and changingspan.go updates their results. A large partition moves to pages (pages.go),
-// where pagedreplay.go does the same. deferred.go collects the changes for a materialized table until the next checkpoint.
+// where pagedreplay.go does the same, and pagedchanges.go bounds its memory. deferred.go collects the changes for a materialized table
+// until the next checkpoint.
 //
 // functions.go has ROW_NUMBER, RANK and LAG. retractions.go removes waiting rows in bulk, and rangeexpiry.go drops a
 // partition that a RANGE of time has passed.

@@ -91,6 +91,7 @@ func (t *pagedPartition) replayFrom(dirty []rowKey) []rowKey {
 				return nil
 			}
 			peers = peers[:0]
+			t.pageOutBefore(r.sortKey)
 		}
 		for ; len(dirty) > 0 && dirty[0].compare(r.rowKey) <= 0; dirty = dirty[1:] {
 			changed = at
@@ -136,6 +137,7 @@ func (t *pagedPartition) advancePeers(p *pass, peers []storedRow) bool {
 		if wasBeyond {
 			break
 		}
+		t.pageOutBefore(r.sortKey)
 	}
 	return false
 }
@@ -177,6 +179,9 @@ func (t *pagedPartition) replayAround(dirty []rowKey) []rowKey {
 	for i := range rows {
 		rows[i].result = loaded.rows.At(i).result
 		t.rewrite(&rows[i])
+	}
+	if added := t.changes.added; len(added) > 0 {
+		t.pageOutBefore(added[len(added)-1].sortKey)
 	}
 	return dirty
 }

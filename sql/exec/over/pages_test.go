@@ -39,6 +39,7 @@ func churn(seed int) []ot.Event {
 // The limit on ranks and the offset of LAG change between the rounds. At the end, the time to live removes all rows.
 func TestPagesChangeNothing(t *testing.T) {
 	overflowtest.Early(t)
+	limitChangedRows(t, 3)
 	for name, shape := range overShapes() {
 		for i := range *pageSeeds {
 			seed := i + len(name)
@@ -127,4 +128,28 @@ func TestAReplayReadsTheFrameThatThePreviousOneRewrites(t *testing.T) {
 	spec.Rows, spec.Preceding = true, 80
 	var o *overAggregate
 	exectest.CheckOverflow(t, script, func(int) operators.Operator { return keeping(&o, spec) }, func() int { return len(o.pages.Trees()) })
+}
+
+func limitChangedRows(t *testing.T, rows int) {
+	before := maxChangedRows
+	maxChangedRows = rows
+	t.Cleanup(func() { maxChangedRows = before })
+}
+
+func TestTheChangesOfAWholePartitionDoNotStayInMemory(t *testing.T) {
+	overflowtest.Early(t)
+	const rows, limit = 2000, 50
+	limitChangedRows(t, limit)
+	var o *overAggregate
+	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return keeping(&o, overShapes()["running sum"]) }, Disk: true})
+	for i := range rows {
+		h.Do(exectest.OneRow(0, fmt.Sprint(i+1, " 1")))
+	}
+	h.Flush()
+	ot.Take[exectest.Change](h, 0)
+	h.Do(exectest.OneRow(0, "0 1"))
+	h.Flush()
+	if n, room := len(ot.Take[exectest.Change](h, 0)), cap(o.changes.retracted)+cap(o.changes.added); n != 2*rows+1 || room > 4*limit {
+		t.Errorf("%d changes took room for %d", n, room)
+	}
 }
