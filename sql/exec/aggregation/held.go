@@ -3,33 +3,25 @@ package aggregation
 import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
 // With spec.HoldsChanges, the changelog of a GROUP BY waits for the next barrier, and each group then has one change. A join downstream
 // repeats that change for all partners of the group. While a materialized table fills, it would otherwise do so for each batch.
 
-const (
-	// maxHeldBytes bounds the changes that wait, which are outside the memory budget of state.
-	maxHeldBytes = 16 << 20
-	// heldGroupBytes is the overhead of a group that waits.
-	heldGroupBytes = 96
-)
+// maxHeldBytes bounds the changes that wait, which are outside the memory budget of state.
+const maxHeldBytes = 16 << 20
 
 // heldChanges has the changes that wait. It is empty at each snapshot.
 type heldChanges struct {
 	out             *rowdata.Builder
 	key             rowdata.Form
 	keys, allFields []int // columns of the result
-	groups          []heldGroup
-	positions       map[string]int // in groups, by key
-	bytes           int
+	groups          opstate.NetChanges
 	traced          bool // the next changes are those of a traced row, and do not wait
-	buf             []byte
+	keyBuf, rowBuf  []byte
 }
-
-// heldGroup has two packed results of a group: the one that is downstream, and the current one. "" stands for none.
-type heldGroup struct{ emitted, current string }
 
 // holdChanges puts heldChanges between the operator and its output.
 func (g *groupAggregate) holdChanges() {
@@ -42,63 +34,44 @@ func (g *groupAggregate) holdChanges() {
 
 func (h *heldChanges) add(b *column.Batch) {
 	for i := range b.N {
-		group, isNew := h.groupOf(b, i)
-		if !b.Op(i).Retracts() {
-			h.bytes -= len(group.current)
-			group.current = h.pack(b, i)
-		} else if isNew {
-			group.emitted = h.pack(b, i)
+		c := opstate.NetChange{Key: h.keyOf(b, i)}
+		h.rowBuf = h.out.Form.Append(h.rowBuf[:0], b, h.allFields, i)
+		if b.Op(i).Retracts() {
+			c.Before = rowdata.View(h.rowBuf)
 		} else {
-			h.bytes -= len(group.current)
-			group.current = ""
+			c.After = string(h.rowBuf)
 		}
+		h.groups.Add(c)
 	}
 	if h.traced {
 		h.traced = false
 		for i := range b.N {
-			group, _ := h.groupOf(b, i)
-			h.emit(group)
+			h.emit(h.groups.Take(h.keyOf(b, i)))
 		}
 		h.out.Flush()
 	}
-	if h.bytes >= maxHeldBytes {
+	if h.groups.Bytes() >= maxHeldBytes {
 		h.emitAll()
 	}
 }
 
-// groupOf returns the entry for row i of a batch of changes. It is valid until the next call.
-func (h *heldChanges) groupOf(b *column.Batch, i int) (group *heldGroup, isNew bool) {
-	h.buf = h.key.Append(h.buf[:0], b, h.keys, i)
-	at, known := h.positions[string(h.buf)]
-	if !known {
-		if h.positions == nil {
-			h.positions = map[string]int{}
-		}
-		at = len(h.groups)
-		h.groups, h.positions[string(h.buf)] = append(h.groups, heldGroup{}), at
-		h.bytes += len(h.buf) + heldGroupBytes
-	}
-	return &h.groups[at], !known
+// keyOf returns the key of row i of a batch of changes. It is valid until the next call.
+func (h *heldChanges) keyOf(b *column.Batch, i int) string {
+	h.keyBuf = h.key.Append(h.keyBuf[:0], b, h.keys, i)
+	return rowdata.View(h.keyBuf)
 }
 
-func (h *heldChanges) pack(b *column.Batch, i int) string {
-	h.buf = h.out.Form.Append(h.buf[:0], b, h.allFields, i)
-	h.bytes += len(h.buf)
-	return string(h.buf)
-}
-
-func (h *heldChanges) emit(g *heldGroup) {
+func (h *heldChanges) emit(c opstate.NetChange) {
 	switch {
-	case g.emitted == g.current:
-	case g.emitted == "":
-		h.emitRow(operators.Insert, g.current)
-	case g.current == "":
-		h.emitRow(operators.Delete, g.emitted)
+	case c.Before == c.After:
+	case c.Before == "":
+		h.emitRow(operators.Insert, c.After)
+	case c.After == "":
+		h.emitRow(operators.Delete, c.Before)
 	default:
-		h.emitRow(operators.UpdateBefore, g.emitted)
-		h.emitRow(operators.UpdateAfter, g.current)
+		h.emitRow(operators.UpdateBefore, c.Before)
+		h.emitRow(operators.UpdateAfter, c.After)
 	}
-	g.emitted = g.current
 }
 
 func (h *heldChanges) emitRow(op operators.Op, row string) {
@@ -107,11 +80,8 @@ func (h *heldChanges) emitRow(op operators.Op, row string) {
 }
 
 func (h *heldChanges) emitAll() {
-	for i := range h.groups {
-		h.emit(&h.groups[i])
-	}
+	h.groups.Release(h.emit)
 	h.out.Flush()
-	h.groups, h.positions, h.bytes = nil, nil, 0
 }
 
 // EmitDeferred implements operators.Deferrer.

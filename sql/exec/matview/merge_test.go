@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
 )
 
 // A reader of random changes has the table's rows after each release. It gets few changes if the keys are few.
@@ -14,18 +16,18 @@ func TestMergedChangesAddUp(t *testing.T) {
 		random := rand.New(rand.NewPCG(uint64(keys), 0))
 		var m merger
 		table, reader, published := map[string]string{}, map[string]string{}, 0
-		apply := func(rows map[string]string, c netChange) {
-			if rows[c.key] != c.before {
-				t.Fatalf("%d keys: %+v meets the row %q", keys, c, rows[c.key])
-			} else if rows[c.key] = c.after; c.after == "" {
-				delete(rows, c.key)
+		apply := func(rows map[string]string, c opstate.NetChange) {
+			if rows[c.Key] != c.Before {
+				t.Fatalf("%d keys: %+v meets the row %q", keys, c, rows[c.Key])
+			} else if rows[c.Key] = c.After; c.After == "" {
+				delete(rows, c.Key)
 			}
 		}
-		publish := func(c netChange) { apply(reader, c); published++ }
+		publish := func(c opstate.NetChange) { apply(reader, c); published++ }
 		for i := 1; i <= changes; i++ {
-			c := netChange{key: fmt.Sprint(random.IntN(keys)), after: fmt.Sprint(i)}
-			if c.before = table[c.key]; c.before != "" && random.IntN(10) == 0 {
-				c.after = ""
+			c := opstate.NetChange{Key: fmt.Sprint(random.IntN(keys)), After: fmt.Sprint(i)}
+			if c.Before = table[c.Key]; c.Before != "" && random.IntN(10) == 0 {
+				c.After = ""
 			}
 			apply(table, c)
 			if !m.take(c) {
@@ -48,20 +50,20 @@ func TestMergerLeavesTricklesAndDistinctKeysAlone(t *testing.T) {
 	var m merger
 	for range 3 {
 		for range mergesAfter {
-			if m.take(netChange{"hot", "a", "b"}) {
+			if m.take(opstate.NetChange{Key: "hot", Before: "a", After: "b"}) {
 				t.Fatal("a trickle is held back")
 			}
 		}
-		m.release(func(netChange) {})
+		m.release(func(opstate.NetChange) {})
 	}
 	const updates = 2_000_000
 	held := 0
 	for i := range updates {
-		if m.take(netChange{fmt.Sprint(i), "a", "b"}) {
+		if m.take(opstate.NetChange{Key: fmt.Sprint(i), Before: "a", After: "b"}) {
 			held++
 		}
 		if m.isFull() {
-			m.release(func(netChange) {})
+			m.release(func(opstate.NetChange) {})
 		}
 	}
 	if held > updates/5 {

@@ -221,7 +221,7 @@ func (p *Publisher) HasReaders() bool { return len(p.readers) > 0 }
 
 // Replace publishes the change of a key from one packed row to another. An empty string stands for no row. It may keep after.
 func (p *Publisher) Replace(key, before, after string) {
-	c := netChange{key, before, after}
+	c := opstate.NetChange{Key: key, Before: before, After: after}
 	if before != after && !p.holdsBack(c) {
 		p.publishNet(c)
 	}
@@ -230,17 +230,17 @@ func (p *Publisher) Replace(key, before, after string) {
 // count publishes that a table without a key has gained or lost a copy of a row, and has so many now. Only the first copy is held back, so
 // a reader never loses one that it lacks.
 func (p *Publisher) count(row string, gained bool, copies int64) {
-	c, isFirst := netChange{row, row, ""}, copies == 0
+	c, isFirst := opstate.NetChange{Key: row, Before: row}, copies == 0
 	if gained {
-		c, isFirst = netChange{row, "", row}, copies == 1
+		c, isFirst = opstate.NetChange{Key: row, After: row}, copies == 1
 	}
 	if !isFirst || !p.holdsBack(c) {
-		p.publish(row, c.before, c.after, storedRow{row, copies})
+		p.publish(row, c.Before, c.After, storedRow{row, copies})
 	}
 }
 
 // holdsBack reports whether a change is left to EmitDeferred. Otherwise no earlier change of its key is.
-func (p *Publisher) holdsBack(c netChange) bool {
+func (p *Publisher) holdsBack(c opstate.NetChange) bool {
 	if p.ctx.IsTraced() {
 		p.ctx.Untraced(p.EmitDeferred)
 		return false
@@ -248,8 +248,8 @@ func (p *Publisher) holdsBack(c netChange) bool {
 	return p.filling() == nil && p.merged.take(c)
 }
 
-func (p *Publisher) publishNet(c netChange) {
-	p.publish(c.key, c.before, c.after, storedRow{c.after, int64(min(len(c.after), 1))})
+func (p *Publisher) publishNet(c opstate.NetChange) {
+	p.publish(c.Key, c.Before, c.After, storedRow{c.After, int64(min(len(c.After), 1))})
 }
 
 // EmitDeferred is operators.Deferrer's. It emits all changes so far, also those that were held back to be merged.
