@@ -13,6 +13,8 @@ import (
 type Tree interface {
 	// Set gives a key a number, or removes it with 0. It returns the previous number, or 0.
 	Set(key string, n int64) int64
+	// AddAll adds counts to the numbers of ascending, distinct keys, and replaces each count by the previous number.
+	AddAll(keys []string, counts []int64)
 	// Ascend returns the entries at or above a key, and Descend those below it. Both begin with the nearest.
 	Ascend(from string) iter.Seq2[string, int64]
 	Descend(below string) iter.Seq2[string, int64]
@@ -30,6 +32,20 @@ type Pageable interface {
 	Attach(t Tree)
 	Detach()
 }
+
+// Postponer is a Pageable whose rows may be added later, and in any order. Both methods need it to be attached.
+type Postponer interface {
+	// Postpone sends the rows until Detach to a backlog. The size and the result do not reflect them.
+	Postpone(to *Backlog)
+	// Apply adds the rows of a backlog.
+	Apply(b *Backlog)
+}
+
+// Backlog has the rows that a Postponer has yet to add.
+type Backlog struct{ changes []numberChange }
+
+// numberChange adds n to the count of a number.
+type numberChange struct{ number, n int64 }
 
 // pagedMarker precedes a stored accumulator that is paged. It is no valid length, so earlier releases refuse the state.
 var pagedMarker = bytes.Repeat([]byte{0xff}, binary.MaxVarintLen64+1)

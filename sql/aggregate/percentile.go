@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"math"
@@ -38,11 +39,12 @@ type percentile struct {
 const fewNumbers = 16
 
 // numberIndex is the part of a percentile that is not stored in checkpoints. A paged percentile has one only between
-// Attach and Detach, and uses only its field tree.
+// Attach and Detach, and uses only its fields tree and backlog.
 type numberIndex struct {
 	positions
 	numbers sortedNumbers
 	tree    Tree
+	backlog *Backlog // takes the changes if it is set
 }
 
 // positions has the cursors, how many distinct numbers have a count, and how many rows there are. A negative count,
@@ -79,9 +81,11 @@ func (p *positions) update(v, old, now int64) {
 func (a *percentile) add(v, n int64) {
 	switch x := a.index; {
 	case n == 0:
+	case a.paged != nil && x.backlog != nil:
+		x.backlog.changes = append(x.backlog.changes, numberChange{v, n})
 	case a.paged != nil:
-		// Tree has no method that adds. So this stores the count that is right if v is new, or is gone after a retraction,
-		// and corrects it otherwise.
+		// Tree cannot add to a single count. So this stores the count that is right if v is new, or is gone after a
+		// retraction, and corrects it otherwise.
 		key, guess := intKey(v), max(n, 0) // most numbers occur once
 		old := x.tree.Set(key, guess)
 		if old+n != guess {
@@ -213,6 +217,38 @@ func (a *percentile) PageIn(t Tree) {
 }
 
 func (a *percentile) Attach(t Tree) { a.index = &numberIndex{tree: t} }
+
+func (a *percentile) Postpone(to *Backlog) { a.index.backlog = to }
+
+func (a *percentile) Apply(b *Backlog) {
+	const keysAtOnce = 1 << 12
+	var keys []string
+	var counts []int64
+	for some := range slices.Chunk(netChanges(b.changes), keysAtOnce) {
+		keys, counts = keys[:0], counts[:0]
+		for _, c := range some {
+			keys, counts = append(keys, intKey(c.number)), append(counts, c.n)
+		}
+		a.index.tree.AddAll(keys, counts)
+		for i, c := range some {
+			a.paged.update(c.number, counts[i], counts[i]+c.n)
+		}
+	}
+}
+
+// netChanges sorts changes in place, and leaves one for each number whose count changes.
+func netChanges(changes []numberChange) []numberChange {
+	slices.SortFunc(changes, func(a, b numberChange) int { return cmp.Compare(a.number, b.number) })
+	net := changes[:0]
+	for _, c := range changes {
+		if last := len(net) - 1; last >= 0 && net[last].number == c.number {
+			net[last].n += c.n
+		} else {
+			net = append(net, c)
+		}
+	}
+	return slices.DeleteFunc(net, func(c numberChange) bool { return c.n == 0 })
+}
 
 func (a *percentile) Detach() {
 	a.settle(a.paged)

@@ -56,7 +56,7 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 			o.waiting++
 		}
 	}
-	if o.waiting >= maxDeferredKeys || len(o.changed) >= maxDeferredBytes {
+	if o.waiting >= maxDeferredKeys || len(o.changed) >= maxDeferredBytes || o.paging.backlogs.isFull() {
 		o.EmitDeferred()
 	}
 }
@@ -64,6 +64,7 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 // EmitDeferred implements operators.Deferrer. The subtask calls it before each barrier. It emits the current result of
 // each changed group, a batch of keys at a time.
 func (o *deferredGroup) EmitDeferred() {
+	o.applyBacklogs(false)
 	for d := (rowdata.Decoder{Buf: o.changed}); len(d.Buf) > 0; {
 		o.keys, o.hashes = o.keys[:0], o.hashes[:0]
 		for len(d.Buf) > 0 && len(o.keys) < column.BatchRows {

@@ -26,8 +26,8 @@
 //
 // overflow.go moves the values of a large MIN, MAX or DISTINCT to pages, so that a checkpoint writes only those that have changed.
 // sets.go decides when for append-only input, and stamped.go adds a time to live.
-// paging.go has pages for PERCENTILE, FIRST_VALUE and LAST_VALUE. conflicts.go tolerates a repeated key of JSON_OBJECTAGG until a
-// checkpoint.
+// paging.go has pages for PERCENTILE, FIRST_VALUE and LAST_VALUE, and backlog.go adds many values to them at once. conflicts.go tolerates
+// a repeated key of JSON_OBJECTAGG until a checkpoint.
 //
 // setop.go is DISTINCT, INTERSECT and EXCEPT: its state is how often each input has a row. singlevalue.go fails if a scalar
 // subquery has several rows for a key.

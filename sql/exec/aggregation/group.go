@@ -301,6 +301,9 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	g.pageOutCounts(b.Ops)
 	g.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 	g.flush(b)
+	if g.paging.backlogs.isFull() {
+		g.applyBacklogs(true)
+	}
 }
 
 // accumulate adds rows to their groups, or retracts them. keys[i] is the index in groups for rows[i].

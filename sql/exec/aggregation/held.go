@@ -86,6 +86,7 @@ func (h *heldChanges) emitAll() {
 
 // EmitDeferred implements operators.Deferrer.
 func (g *groupAggregate) EmitDeferred() {
+	g.applyBacklogs(true)
 	if g.held != nil {
 		g.held.emitAll()
 	}

@@ -79,8 +79,8 @@ func (c countingAggregate) weight(batchRetracts bool) int {
 	return 0
 }
 
-// openOverflow restores the trees. They return to their groups if the query now has other aggregates, has gained or lost a time to
-// live, or cannot have trees.
+// openOverflow restores the trees. They follow their aggregates to other positions, and return to their groups if the query has gained or
+// lost a time to live, or cannot have trees.
 func (g *groupAggregate) openOverflow() error {
 	o, expires, onlySets := &g.overflow, g.spec.TTL > 0, true
 	for i, a := range g.aggs.Specs {
@@ -103,15 +103,19 @@ func (g *groupAggregate) openOverflow() error {
 		return err
 	}
 	usable := o.counting != nil && g.canPage() && (!expires || onlySets)
-	if !usable || !unchanged || expires {
+	if !usable || expires {
 		g.dissolveTrees(written)
+	} else if !unchanged {
+		o.trees.Renumber(written)
 	}
 	if !unchanged || onlySets {
 		if o.stamped, err = overflow.Open(g.ctx, "groups.stamped"); err != nil {
 			return err
 		}
-		if !usable || !unchanged || !expires {
+		if !usable || !expires {
 			g.dissolveStampedTrees(written)
+		} else if !unchanged {
+			o.stamped.Renumber(written)
 		}
 	}
 	if usable {

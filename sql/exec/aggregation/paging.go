@@ -24,6 +24,7 @@ type groupPaging struct {
 	pageable []int // the indexes of the aggregates; nil if no group can have a tree
 	attached []attachment
 	traffic  overflow.Traffic
+	backlogs backlogs
 }
 
 // attachment is a paged accumulator that is attached to its tree for the current batch.
@@ -39,6 +40,18 @@ type valueTree struct{ overflow.Tree }
 func (t valueTree) Ascend(from string) iter.Seq2[string, int64]   { return pairs(t.From(from)) }
 func (t valueTree) Descend(below string) iter.Seq2[string, int64] { return pairs(t.Below(below)) }
 
+func (t valueTree) AddAll(keys []string, counts []int64) {
+	changes := make([]overflow.Entry, 0, len(keys))
+	for e := range t.FirstOfEach(slices.Values(keys)) {
+		i := len(changes)
+		if e.Key != keys[i] {
+			e.N = 0
+		}
+		changes, counts[i] = append(changes, overflow.Entry{Key: keys[i], N: e.N + counts[i]}), e.N
+	}
+	t.SetAll(changes)
+}
+
 func pairs(entries iter.Seq[overflow.Entry]) iter.Seq2[string, int64] {
 	return func(yield func(string, int64) bool) {
 		entries(func(e overflow.Entry) bool { return yield(e.Key, e.N) })
@@ -53,8 +66,8 @@ func (g *groupAggregate) pageable(v *groupState, i int) aggregate.Pageable {
 // openPaging finds the aggregates that can be paged, and opens their restored trees. written maps each aggregate's
 // index in the restored state to its index in the current query, and unchanged says that this map is the identity.
 //
-// The trees stay as they are only if the aggregates are unchanged and the operator can page. Otherwise each tree is
-// dropped, after its values have returned to their accumulator if the query still has that aggregate.
+// The trees follow their aggregates if the operator can page. Otherwise each tree is dropped, after its values have
+// returned to their accumulator if the query still has that aggregate.
 func (g *groupAggregate) openPaging(written []int, unchanged bool) (err error) {
 	p := &g.paging
 	for i, a := range g.aggs.Specs {
@@ -69,6 +82,10 @@ func (g *groupAggregate) openPaging(written []int, unchanged bool) (err error) {
 	if err != nil || unchanged && g.canPage() {
 		return err
 	}
+	if g.canPage() {
+		p.trees.Renumber(written)
+		return nil
+	}
 	for _, t := range p.trees.Trees() {
 		if i := written[t.Number]; slices.Contains(p.pageable, i) {
 			v, _ := g.table.GetOrCreate(t.Owner)
@@ -77,9 +94,7 @@ func (g *groupAggregate) openPaging(written []int, unchanged bool) (err error) {
 		t.Drop()
 		g.ctx.State().Trim()
 	}
-	if !g.canPage() {
-		p.pageable = nil
-	}
+	p.pageable = nil
 	return nil
 }
 
@@ -94,6 +109,7 @@ func (g *groupAggregate) attachTrees() {
 				t := p.trees.Tree(g.batchKeys.Keys[k], i)
 				acc.Attach(valueTree{t})
 				p.attached = append(p.attached, attachment{acc, t, v})
+				g.postpone(acc, t, int(g.batchKeys.Counts[k]))
 			}
 		}
 	}
@@ -111,6 +127,7 @@ func (g *groupAggregate) detachTrees() {
 		a.acc.Detach()
 		if g.pageable(a.group, a.tree.Number) != a.acc { // the group has lost its last row, and was restarted
 			a.tree.Drop()
+			delete(p.backlogs.of, a.tree)
 		}
 	}
 	clear(p.attached)
@@ -123,6 +140,9 @@ func (g *groupAggregate) detachTrees() {
 				continue
 			}
 			t := p.trees.Tree(g.batchKeys.Keys[k], i)
+			if p.backlogs.of[t] != nil { // taking it in would change a result that is already recorded
+				continue
+			}
 			inMemory := size == 0 || v.header().Rows == 0 || p.traffic.Busy(t, int(g.batchKeys.Counts[k]), size, paged)
 			if inMemory && paged {
 				acc.PageIn(valueTree{t})

@@ -93,3 +93,30 @@ func (s *Store) Trees() (all []Tree) {
 	})
 	return all
 }
+
+// Renumber gives each tree the number that to has for its present one, or drops it if that is negative. It stays within the memory budget.
+func (s *Store) Renumber(to []int) {
+	const inTransit = 1 << 15 // is added to a number that another tree may still have
+	var moved []Tree
+	for _, t := range s.Trees() {
+		if number := to[t.Number]; number < 0 {
+			t.Drop()
+		} else if number != t.Number {
+			moved = append(moved, t.moveTo(number+inTransit))
+		}
+	}
+	for _, t := range moved {
+		t.moveTo(t.Number - inTransit)
+	}
+}
+
+// moveTo moves all entries to an empty tree of the same key, and returns that.
+func (t Tree) moveTo(number int) Tree {
+	w := Writer{Tree: t.store.Tree(t.Owner, number)}
+	for e := range t.From("") {
+		w.Set(e.Key, e.N)
+	}
+	w.Flush()
+	t.Drop()
+	return w.Tree
+}
