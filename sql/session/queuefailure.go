@@ -23,10 +23,10 @@ func (s *Session) failedInQueue(name ast.Name) *catalog.Entry {
 // entryOrNil finds a table or view without an error, whose hint would read the whole schema.
 func (s *Session) entryOrNil(name ast.Name) *catalog.Entry {
 	path, err := s.Catalog.Path(name)
-	if err != nil {
+	if err != nil { // the statement then looks for it again, and reports the error
 		return nil
 	}
-	e, _ := s.Catalog.Entry(path) // the statement then looks for it again, and reports the error
+	e, _ := s.Catalog.Entry(path) // likewise
 	return e
 }
 
