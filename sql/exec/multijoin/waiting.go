@@ -419,6 +419,8 @@ func (o *operator) countDeadEnds(n int, ofRetractions bool) {
 // its tolerance, the row is evicted.
 func (o *operator) deadEnd(at *stage, row string, hash uint32) {
 	switch s := at.evicts; {
+	case at.target.grace > 0 && at.path.sign == retraction: // loading does not explain a second visit
+		at.target.grace = max(0, at.target.grace-retractionWeight)
 	case at.target.grace > 0:
 		at.target.grace--
 	case o.tolerance > 0:

@@ -264,6 +264,37 @@ func TestLoadingEvictsNothing(t *testing.T) {
 	}
 }
 
+// Updates that visit the same rows in vain again and again evict them, although the table that lacks their partners is still loading.
+func TestUpdatesDuringALoadEvictRows(t *testing.T) {
+	const perRound, dangling = 30, 50
+	setTolerance(t, maxTolerance)
+	m := selectiveJoin{
+		joins:  []opspec.MultiJoinInput{on(0, id, id), on(1, refA, id)},
+		tables: []table{{few, none, none}, {few, none, none}, {few, none, none}},
+	}.load(t, 0, 1, 1, false)
+	defer m.retractAll()
+	next := 1000
+	insert := func(input, n int) {
+		var changes []exectest.Change
+		for range n {
+			row := rowOf(next, "", 0, 0)
+			m.rows[input], changes, next = append(m.rows[input], row), append(changes, exectest.Inserted(row)), next+1
+		}
+		m.change(input, changes...)
+	}
+	insert(1, dangling)
+	m.settle()
+	for range 10 {
+		insert(0, perRound)
+		m.settle()
+		m.update(2, 0)
+		m.settle()
+	}
+	if m.waitingPages() == 0 {
+		t.Error("no row waits")
+	}
+}
+
 // The first change after a load does not visit and evict the rows that have lacked a partner all along.
 func TestRowsOfASparseJoinWaitFromTheStart(t *testing.T) {
 	const perRound = 20
