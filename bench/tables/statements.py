@@ -18,7 +18,7 @@ AVERAGED = 5  # statements for one figure
 SERIES_GAP = 31  # seconds after which a job queues no table
 ROW_BYTES = 2000
 WATCHED_CHECKPOINTS = 4  # after a statement
-ROUNDS = 15  # of lookups; on a shared machine, a single round can be off by a fifth
+ROUNDS = 15  # of pauses and of lookups; on a shared machine, a single round can be off by a fifth
 
 
 def creates(args: argparse.Namespace, report: harness.Report) -> None:
