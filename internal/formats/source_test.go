@@ -32,7 +32,7 @@ var (
 var notStored = map[string]string{
 	"it is only sent between processes": `weirctl1 weir-cookie-1 weir-proof-1 multijoin1 packets1
 		cluster.metaFormat cluster/consensus.helloVersion cluster/consensus.mirrorFormat`,
-	"others define it": `bzip2 lz4 proto3 deletion-vector-v1 h2 rc4 oauth2 sigv4 s3 us-east-1 v1 r2 python3
+	"others define it": `bzip2 lz4 md5 sha1 proto3 deletion-vector-v1 h2 rc4 oauth2 sigv4 s3 us-east-1 v1 r2 python3
 		elasticsearch-6 elasticsearch-7 elasticsearch-8 opensearch-2 connectors/iceberg.positionsVersion connectors/iceberg.vectorsVersion`,
 	"it is a type or a character set": "int1 int2 int3 int4 int8 uint8 float4 float8 inet4 inet6 macaddr8 big5 latin1 ucs2 utf-8 utf8",
 	"it is a name in SQL":             "atan2 column1",
