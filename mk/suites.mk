@@ -17,7 +17,10 @@ else
 	go test $(call packages-with,^func Test.*(Scripts|Golden)) -count=1 -run 'Scripts|Golden'
 endif
 
-test-large: ## after make test: those of its tests that do more without -short, such as every combination of crashes
+bin/short-tests:
+	@$(MAKE) --no-print-directory test
+
+test-large: bin/short-tests ## those tests of make test that do more without -short, such as every combination of crashes
 	@$(GOTEST) -after bin/short-tests -larger -slowest 10 -- -count=1 -timeout 30m $(PARALLEL) $(PKG)
 
 # The long tests that take the most CPU time. CI has no room for them.
