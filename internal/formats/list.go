@@ -241,6 +241,14 @@ var sqlStates = []Format{
 		Fixture: Fixture{"sql/exec/aggregation", "stampedsets.snapshot", "TestStoredStampsAreRestored"}, Marker: "groups.stamped",
 	},
 	{
+		What: "the counted values of a large group of changing input, with a time to live", Version: "`group2` with stamped pages", Since: "0.6",
+		Fixture: Fixture{"sql/exec/aggregation", "stampedcounts.snapshot", "TestStoredStampsOfCountsAreRestored"}, Marker: "groups.stamped",
+	},
+	{
+		What: "the distinct values of a large key in `HOP` or `CUMULATE`", Names: "spans1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/window", "spans1.snapshot", "TestStoredSpansAreRestored"},
+	},
+	{
 		What: "a large key of a Top-N with a time to live", Version: "`rank2` with pages", Since: "0.6",
 		Fixture: Fixture{"sql/exec/rank", "stampedtail.snapshot", "TestAStoredTailWithStampsIsRestored"}, Marker: "rank.pages",
 	},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
 )
 
@@ -24,6 +25,9 @@ type Counts interface {
 	TakeAll(acc unsafe.Pointer, store func(key string, n int64))
 	// Ranked reports whether the result is the value of the lowest key with a positive count. The accumulator must then have that entry.
 	Ranked() bool
+	// TakeStamp removes the time of the last row with a key, and returns it if there was one.
+	TakeStamp(s *Stamps, key string) (at flow.Time, ok bool)
+	SetStamp(s *Stamps, key string, at flow.Time)
 }
 
 // Counting says what the entries of a Counts are.
@@ -69,6 +73,7 @@ func (*seenCounts) TakeAll(acc unsafe.Pointer, store func(string, int64)) {
 
 // keySetCounts is for a DISTINCT whose accumulator begins with a keySet.
 type keySetCounts struct {
+	stringStamps
 	keys argumentKeys
 	key  []byte
 }
@@ -97,6 +102,7 @@ func (*keySetCounts) TakeAll(acc unsafe.Pointer, store func(string, int64)) {
 
 // distinctCounts is for DISTINCT under retraction, whose accumulator begins with a Bag.
 type distinctCounts struct {
+	stringStamps
 	keys argumentKeys
 	key  []byte
 }

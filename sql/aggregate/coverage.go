@@ -1,7 +1,7 @@
 package aggregate
 
 import (
-	"cmp"
+	"bytes"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -21,23 +21,16 @@ type Span struct{ From, To int64 }
 type Coverage struct {
 	values keySet // each key is followed by the index of its newest run
 	runs   []valueRun
-	steps  []step // ascending; those up to closed are from late rows
-	count  int64  // of the window that ends at closed
-	closed int64
-	begun  bool // closed is set
-	ended  int  // of runs: those that no open window needs
+	tally             // of runs
+	closed int64      // the end of the last window that was closed
+	begun  bool       // closed is set
+	paged  *pagedRuns // nil unless further values are in a tree
 }
 
 // valueRun is a span of one value. The runs of a value neither overlap nor touch.
 type valueRun struct {
 	Span
 	older int32 // the run before this one; 0 for none, as run 0 is always the newest of its value
-}
-
-// step is how many runs begin, and how many are over, with the window that has an end.
-type step struct {
-	end          int64
-	enter, leave int32
 }
 
 // runIndexBytes is what follows a key in Coverage.values.
@@ -77,7 +70,7 @@ func (in *CoverageInput) Add(to []*Coverage, spans []Span, args []*column.Column
 		}
 		in.hashAndPrefetch(to[:len(some)])
 		for i, key := range in.packed[:len(some)] {
-			if key != nil {
+			if key != nil && (to[i].paged == nil || to[i].load(key, in.hashes[i], spans[i])) {
 				to[i].add(key, in.hashes[i], spans[i])
 			}
 		}
@@ -154,46 +147,15 @@ func (c *Coverage) cover(i int32, s Span) {
 	c.runs[i] = r
 }
 
-// mark counts a run in or out.
-func (c *Coverage) mark(s Span, n int32) {
-	c.step(s.From).enter += n
-	c.step(s.To).leave += n
-}
-
-// step returns the step of a window, and adds it if there is none.
-//
-// A reader that is ahead of the watermark opens many windows. Its rows are near the last of them and the others near the first,
-// and a busy group has a step for each slide. So the distance from either end usually gives the index without a search.
-func (c *Coverage) step(end int64) *step {
-	if last := int64(len(c.steps) - 1); last > 0 {
-		if at := last - (c.steps[last].end-end)/(c.steps[last].end-c.steps[last-1].end); c.isAt(at, end) {
-			return &c.steps[at]
-		}
-		if at := (end - c.steps[0].end) / (c.steps[1].end - c.steps[0].end); c.isAt(at, end) {
-			return &c.steps[at]
-		}
-	}
-	at, found := slices.BinarySearchFunc(c.steps, end, func(s step, end int64) int { return cmp.Compare(s.end, end) })
-	if !found {
-		c.steps = slices.Insert(c.steps, at, step{end: end})
-	}
-	return &c.steps[at]
-}
-
-func (c *Coverage) isAt(at, end int64) bool {
-	return at >= 0 && at < int64(len(c.steps)) && c.steps[at].end == end
-}
-
 // Close returns the count of the window with an end. Windows are closed in the order of their ends; some may be left out.
 func (c *Coverage) Close(end int64) int64 {
-	for len(c.steps) > 0 && c.steps[0].end <= end {
-		s := c.steps[0]
-		c.count, c.ended, c.steps = c.count+int64(s.enter-s.leave), c.ended+int(s.leave), c.steps[1:]
-	}
 	c.closed, c.begun = end, true
-	count := c.count
-	if c.ended > len(c.runs)/2+minSlots { // so that memory follows the open windows, at a constant cost for each run
-		left := Coverage{closed: end, begun: true}
+	count := c.close(end)
+	if c.paged != nil {
+		count += c.paged.close(end)
+	}
+	if c.ended > int64(len(c.runs)/2+minSlots) { // so that memory follows the open windows, at a constant cost for each run
+		left := Coverage{closed: end, begun: true, paged: c.paged}
 		for key, spans := range c.open {
 			for _, s := range slices.Backward(spans) {
 				left.add(key, hashKey(key), s)
@@ -224,7 +186,11 @@ func (c *Coverage) open(yield func(key []byte, spans []Span) bool) {
 
 // Append writes the coverage behind buf, and does not change it. Each value has the number of its spans, its key, and its spans, oldest
 // first. A span is the difference of its From to the one written before, and its length. A 0 ends the values.
+// If some values are in a tree, pagedMarker and their tally come first.
 func (c *Coverage) Append(buf []byte) []byte {
+	if c.paged != nil {
+		buf = c.paged.append(append(buf, pagedMarker...))
+	}
 	var last int64
 	for key, spans := range c.open {
 		buf = binary.AppendUvarint(buf, uint64(len(spans)))
@@ -239,6 +205,13 @@ func (c *Coverage) Append(buf []byte) []byte {
 // Read fills the coverage from the front of buf, and returns the rest.
 func (c *Coverage) Read(buf []byte) ([]byte, error) {
 	*c = Coverage{}
+	if rest, paged := bytes.CutPrefix(buf, pagedMarker); paged {
+		var err error
+		c.paged = new(pagedRuns)
+		if buf, err = c.paged.read(rest); err != nil {
+			return nil, err
+		}
+	}
 	var from int64
 	for {
 		spans, w := binary.Uvarint(buf)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/groupstate"
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 )
 
@@ -64,7 +65,7 @@ func (g *groupAggregate) applyBacklogs(emits bool) {
 			g.recordOldResults()
 		}
 		acc := g.pageable(g.groups[0], t.Number)
-		acc.Attach(valueTree{t})
+		acc.Attach(groupstate.ValueTree{Tree: t})
 		acc.(aggregate.Postponer).Apply(values)
 		acc.Detach()
 		if emits {

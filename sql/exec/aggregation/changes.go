@@ -160,8 +160,8 @@ func (g *groupAggregate) recordChange(b *column.Batch, k, result int32) {
 
 // restart gives fresh accumulators to the group of key k, which has lost its last row, for later rows of the batch.
 func (g *groupAggregate) restart(k int32) {
-	g.clearTrees(k)
 	v := g.groups[k]
+	g.dropCounts(g.batchKeys.Keys[k], v)
 	head := *v.header()
 	v.accs = g.aggs.NewGroup()
 	*v.header() = head

@@ -43,11 +43,7 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.loadGroups(b, rows)
 	o.aggs.SetInput(b)
-	o.loadCounts(rows)
-	o.attachTrees()
-	o.accumulate(b, rows, o.batchKeys.KeyOfRow)
-	o.detachTrees()
-	o.pageOutCounts(b.Ops)
+	o.accumulateInTrees(b, rows)
 	for k, v := range o.groups {
 		h := v.header()
 		if h.LastAccess != changedMark && h.LastAccess != overflowMark+changedMark {

@@ -30,6 +30,9 @@ type groupState struct {
 
 func (v *groupState) header() *accum.GroupHeader { return (*accum.GroupHeader)(v.accs) }
 
+// lastAccess is 0 for a group that has had no row under a time to live.
+func (v *groupState) lastAccess() flow.Time { return max(0, v.header().LastAccess) }
+
 func (v *groupState) empty() bool { return v.accs == nil }
 
 // groupAggregate is the streaming GROUP BY. It has three modes:
@@ -153,7 +156,7 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 		shift = g.dueAt(0)
 	}
 	err := g.table.RestoreTimers(ctx, shift, func(key string, v *groupState) {
-		g.ttl.Restored(key, v.header().LastAccess)
+		g.ttl.Restored(key, v.lastAccess())
 		if g.hasWindows() {
 			g.timers.Add(g.dueAt(g.key.Int(key, g.dueKey)), key)
 		}
@@ -250,6 +253,9 @@ func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 				g.timers.Add(g.dueAt(b.Columns[g.spec.DueColumn].Ints[g.batchKeys.FirstRow[k]]), g.batchKeys.Keys[k])
 			}
 		}
+		if g.spec.TTL > 0 && v.overflows() {
+			g.addStamps(g.batchKeys.Keys[k], v, now)
+		}
 		// Renew returns true when the rounded access time has advanced. The expired values inside the accumulators are
 		// dropped only then, and not for each batch.
 		if g.spec.TTL > 0 && g.ttl.Renew(g.batchKeys.Keys[k], &v.header().LastAccess, now) && !fresh {
@@ -289,7 +295,7 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	g.loadGroups(b, rows)
 	g.aggs.SetInput(b)
 	if g.hasWindows() || g.spec.AtEnd {
-		g.accumulate(b, rows, g.batchKeys.KeyOfRow)
+		g.accumulateInTrees(b, rows)
 		g.scheduleWakeUp()
 		return
 	}
@@ -304,6 +310,15 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	if g.paging.backlogs.isFull() {
 		g.applyBacklogs(true)
 	}
+}
+
+// accumulateInTrees is accumulate for a whole batch, whose groups may have trees.
+func (g *groupAggregate) accumulateInTrees(b *column.Batch, rows []int32) {
+	g.loadCounts(rows)
+	g.attachTrees()
+	g.accumulate(b, rows, g.batchKeys.KeyOfRow)
+	g.detachTrees()
+	g.pageOutCounts(b.Ops)
 }
 
 // accumulate adds rows to their groups, or retracts them. keys[i] is the index in groups for rows[i].
@@ -347,6 +362,7 @@ func (g *groupAggregate) emitFinal(key string, v *groupState) {
 func (g *groupAggregate) fireTimers(now flow.Time) bool {
 	done := g.table.FireTimers(g.ctx, g.timers, now, (*groupState).empty, func(_ flow.Time, key string, v *groupState) {
 		g.emitFinal(key, v)
+		g.dropTrees(key, v)
 		v.accs = nil
 	})
 	g.writer.Flush()
@@ -389,7 +405,7 @@ func (g *groupAggregate) ProcessingTime(now flow.Time) bool {
 	g.scheduleWakeUp()
 	g.ttl.Expire(now, func(key string) flow.Time {
 		if v := g.table.Find(key); v != nil {
-			return v.header().LastAccess
+			return v.lastAccess()
 		}
 		return flow.MinTime
 	}, g.expireGroup)
@@ -414,7 +430,7 @@ func (g *groupAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 		g.conflicts.Snapshot(s)
 	}
 	g.overflow.traffic.Checkpoint()
-	g.overflow.rewrites.Checkpoint()
+	g.overflow.sets.Checkpoint()
 	g.paging.traffic.Checkpoint()
 	return groupstate.Snapshot(s, g.ctx, &g.out, &g.aggs, g.table)
 }

@@ -20,6 +20,7 @@ import (
 // accumulator is then a write-back cache: a value's count returns to it before a batch changes that count.
 
 // overflowMark in GroupHeader.LastAccess marks a group that has a tree. The field is otherwise unused without a time to live.
+// With one, the mark lasts only until the group's next row.
 const overflowMark flow.Time = -2
 
 // overflowTag precedes the stored accumulators of such a group. It is no valid length, so earlier releases refuse the state. It is
@@ -34,34 +35,33 @@ func marksOverflow(lastAccess flow.Time) bool {
 
 // appendOverflowTag reads only what is constant, since a snapshot calls it on another goroutine.
 func (g *groupAggregate) appendOverflowTag(buf []byte) []byte {
-	if slices.ContainsFunc(g.aggs.Specs, func(a opspec.Aggregate) bool { return a.Func.Counting != aggregate.CountsValues }) {
+	isNew := func(a opspec.Aggregate) bool { return a.Func.Counting != aggregate.CountsValues }
+	if g.hasWindows() || slices.ContainsFunc(g.aggs.Specs, isNew) {
 		buf = append(buf, overflowTag...)
 	}
 	return append(buf, overflowTag...)
 }
 
 // canPage reports whether each row is added to its group in keyed state, which is never merged.
-func (g *groupAggregate) canPage() bool { return !g.hasWindows() && !g.spec.AtEnd && !g.spec.Partials }
-
-// cacheShare divides the limit of a group that has a tree, because each checkpoint after a change writes its caches whole.
-const cacheShare = 8
+func (g *groupAggregate) canPage() bool { return !g.spec.AtEnd && !g.spec.Partials }
 
 // groupOverflow has the trees of a GROUP BY.
 type groupOverflow struct {
 	trees    *overflow.Store
-	stamped  *overflow.Store     // takes its place with a time to live: see stamped.go
+	stamped  *overflow.Store     // the times of their values under a time to live: see stamped.go
 	counting []countingAggregate // nil if no group can have a tree
 	limit    int
 	traffic  overflow.Traffic
-	setLimits
+	sets     overflow.Sets
 }
 
 // countingAggregate is an aggregate that counts its values.
 type countingAggregate struct {
 	aggregate.Counts
-	index  int
-	offset uintptr
-	sets   aggregate.Sets // nil unless the aggregate has aggregate.CountsOnce
+	index   int
+	offset  uintptr
+	sets    aggregate.Sets // nil unless the aggregate has aggregate.CountsOnce
+	expires bool           // a time to live applies to its single values
 }
 
 func (c countingAggregate) in(v *groupState) unsafe.Pointer { return unsafe.Add(v.accs, c.offset) }
@@ -79,20 +79,20 @@ func (c countingAggregate) weight(batchRetracts bool) int {
 	return 0
 }
 
-// openOverflow restores the trees. They follow their aggregates to other positions, and return to their groups if the query has gained or
-// lost a time to live, or cannot have trees.
+// openOverflow restores the trees. They follow their aggregates to other positions, and return to their groups if the query cannot have
+// trees.
 func (g *groupAggregate) openOverflow() error {
-	o, expires, onlySets := &g.overflow, g.spec.TTL > 0, true
+	o := &g.overflow
 	for i, a := range g.aggs.Specs {
 		if a.Func != nil && a.Func.NewCounts != nil {
-			c := countingAggregate{Counts: a.Func.NewCounts(), index: i, offset: g.aggs.Offsets[i]}
+			c := countingAggregate{Counts: a.Func.NewCounts(), index: i, offset: g.aggs.Offsets[i], expires: a.HasValues()}
 			c.sets, _ = c.Counts.(aggregate.Sets)
-			o.counting, onlySets = append(o.counting, c), onlySets && c.sets != nil
+			o.counting = append(o.counting, c)
 		}
 	}
 	written, err := groupstate.WrittenAggregates(g.ctx, &g.aggs)
 	unchanged := slices.Equal(written, rowdata.UpTo(len(g.aggs.Specs)))
-	o.limit = overflow.Limit(g.ctx)
+	o.limit, o.sets = overflow.Limit(g.ctx), overflow.NewSets(g.ctx, max(1, len(o.counting)))
 	if err == nil {
 		err = g.openPaging(written, unchanged)
 	}
@@ -102,41 +102,36 @@ func (g *groupAggregate) openOverflow() error {
 	if o.trees, err = overflow.Open(g.ctx, "groups.pages"); err != nil {
 		return err
 	}
-	usable := o.counting != nil && g.canPage() && (!expires || onlySets)
-	if !usable || expires {
-		g.dissolveTrees(written)
-	} else if !unchanged {
+	if o.stamped, err = overflow.Open(g.ctx, "groups.stamped"); err != nil {
+		return err
+	}
+	if !unchanged {
 		o.trees.Renumber(written)
+		o.stamped.Renumber(written)
 	}
-	if !unchanged || onlySets {
-		if o.stamped, err = overflow.Open(g.ctx, "groups.stamped"); err != nil {
-			return err
-		}
-		if !usable || !expires {
-			g.dissolveStampedTrees(written)
-		} else if !unchanged {
-			o.stamped.Renumber(written)
-		}
+	if g.spec.TTL == 0 || !g.canPage() {
+		g.removeStamps()
 	}
-	if usable {
-		g.limitSets()
-	} else {
+	if !g.canPage() {
+		g.dissolveTrees()
 		o.counting = nil
 	}
 	return nil
 }
 
-// dissolveTrees moves all counts to their accumulators. written is as in accum.Aggregator.
-func (g *groupAggregate) dissolveTrees(written []int) {
+// countingAt returns the counting aggregate to which a tree belongs.
+func (o *groupOverflow) countingAt(t overflow.Tree) countingAggregate {
+	return o.counting[slices.IndexFunc(o.counting, func(c countingAggregate) bool { return c.index == t.Number })]
+}
+
+// dissolveTrees moves all counts to their accumulators.
+func (g *groupAggregate) dissolveTrees() {
 	for _, t := range g.overflow.trees.Trees() {
 		v, _ := g.table.GetOrCreate(t.Owner)
 		v.header().LastAccess = 0
-		for _, c := range g.overflow.counting {
-			if c.index == written[t.Number] {
-				for e := range t.From("") {
-					c.Put(c.in(v), e.Key, e.N)
-				}
-			}
+		c := g.overflow.countingAt(t)
+		for e := range t.From("") {
+			c.Put(c.in(v), e.Key, e.N)
 		}
 		t.Drop()
 		g.ctx.State().Trim()
@@ -214,28 +209,19 @@ func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 	if o.counting == nil {
 		return
 	}
+	retracts := slices.ContainsFunc(ops, operators.Op.Retracts)
 	if g.spec.TTL > 0 {
-		g.pageOutStamped()
+		g.pageOutStamped(retracts)
 		return
 	}
-	retracts := slices.ContainsFunc(ops, operators.Op.Retracts)
 	for k, v := range g.groups {
 		had, has := v.overflows(), false
 		if !had && o.staysInMemory(v) {
 			continue
 		}
-		limit := o.limit
-		if had {
-			limit /= cacheShare
-		}
 		for _, c := range o.counting {
-			t, large := o.trees.Tree(g.batchKeys.Keys[k], c.index), c.Len(c.in(v)) > limit
-			var due bool
-			if c.sets != nil && !g.spec.FeedsTables {
-				due = g.setIsDue(c, k, t, had)
-			} else if had || large {
-				due = !o.traffic.Busy(t, c.weight(retracts)*int(g.batchKeys.Counts[k]), c.Len(c.in(v)), had) && large
-			}
+			t := o.trees.Tree(g.batchKeys.Keys[k], c.index)
+			due := g.isDue(c, k, t, had, retracts)
 			if due {
 				w := overflow.Writer{Tree: t}
 				c.TakeAll(c.in(v), func(key string, n int64) { w.Set(strings.Clone(key), n) })
@@ -251,13 +237,35 @@ func (g *groupAggregate) pageOutCounts(ops []operators.Op) {
 	}
 }
 
-// clearTrees is for group k of the batch when it has lost its last row. Its trees have counts only if the input has retracted rows
-// that it never inserted.
-func (g *groupAggregate) clearTrees(k int32) {
-	if v := g.groups[k]; v.overflows() {
-		for _, c := range g.overflow.counting {
-			g.overflow.trees.Tree(g.batchKeys.Keys[k], c.index).Clear()
+// isDue reports whether an accumulator of group k of the current batch is to be emptied into t. paged says that the group has trees.
+// The sets of a materialized table follow overflow.Traffic, so that they are paged once the table is filled.
+func (g *groupAggregate) isDue(c countingAggregate, k int, t overflow.Tree, paged, batchRetracts bool) bool {
+	o, acc, rows := &g.overflow, c.in(g.groups[k]), int(g.batchKeys.Counts[k])
+	size := c.Len(acc)
+	if c.sets != nil && (!g.spec.FeedsTables || g.spec.TTL > 0) {
+		set := overflow.SetSize{Values: size, Bytes: c.sets.Bytes(acc), ValueCost: c.sets.EncodingCost(), Paged: paged}
+		if g.spec.TTL > 0 {
+			set.Bytes, set.ValueCost = 2*set.Bytes+stampBytes*size, set.ValueCost+stampCost
 		}
+		return o.sets.IsDue(t, rows, set)
+	}
+	large := size > o.limit || paged && size > o.limit/overflow.CacheShare
+	return (paged || large) && !o.traffic.Busy(t, c.weight(batchRetracts)*rows, size, paged) && large
+}
+
+// dropCounts drops the trees of a group's counting aggregates. One that has lost its last row has counts there only if the input has
+// retracted rows that it never inserted, or that have expired.
+func (g *groupAggregate) dropCounts(key string, v *groupState) {
+	o := &g.overflow
+	for _, c := range o.counting {
+		if s := g.aggs.Stamps(v.accs, c.index); s != nil && s.Sweep != nil {
+			o.stamped.Tree(key, c.index).Drop()
+		} else if !v.overflows() {
+			continue
+		}
+		o.trees.Tree(key, c.index).Drop()
+	}
+	if v.overflows() {
 		v.header().LastAccess = 0
 	}
 }

@@ -1,11 +1,11 @@
 package aggregation
 
 import (
-	"iter"
 	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/sql/aggregate"
+	"github.com/weirstream/weir/sql/exec/internal/groupstate"
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 )
 
@@ -32,30 +32,6 @@ type attachment struct {
 	acc   aggregate.Pageable
 	tree  overflow.Tree
 	group *groupState
-}
-
-// valueTree implements aggregate.Tree.
-type valueTree struct{ overflow.Tree }
-
-func (t valueTree) Ascend(from string) iter.Seq2[string, int64]   { return pairs(t.From(from)) }
-func (t valueTree) Descend(below string) iter.Seq2[string, int64] { return pairs(t.Below(below)) }
-
-func (t valueTree) AddAll(keys []string, counts []int64) {
-	changes := make([]overflow.Entry, 0, len(keys))
-	for e := range t.FirstOfEach(slices.Values(keys)) {
-		i := len(changes)
-		if e.Key != keys[i] {
-			e.N = 0
-		}
-		changes, counts[i] = append(changes, overflow.Entry{Key: keys[i], N: e.N + counts[i]}), e.N
-	}
-	t.SetAll(changes)
-}
-
-func pairs(entries iter.Seq[overflow.Entry]) iter.Seq2[string, int64] {
-	return func(yield func(string, int64) bool) {
-		entries(func(e overflow.Entry) bool { return yield(e.Key, e.N) })
-	}
 }
 
 // pageable returns the accumulator of aggregate i in a group. That aggregate must be one of paging.pageable.
@@ -89,7 +65,7 @@ func (g *groupAggregate) openPaging(written []int, unchanged bool) (err error) {
 	for _, t := range p.trees.Trees() {
 		if i := written[t.Number]; slices.Contains(p.pageable, i) {
 			v, _ := g.table.GetOrCreate(t.Owner)
-			g.pageable(v, i).PageIn(valueTree{t})
+			g.pageable(v, i).PageIn(groupstate.ValueTree{Tree: t})
 		}
 		t.Drop()
 		g.ctx.State().Trim()
@@ -107,7 +83,7 @@ func (g *groupAggregate) attachTrees() {
 			acc := g.pageable(v, i)
 			if _, paged := acc.Size(); paged {
 				t := p.trees.Tree(g.batchKeys.Keys[k], i)
-				acc.Attach(valueTree{t})
+				acc.Attach(groupstate.ValueTree{Tree: t})
 				p.attached = append(p.attached, attachment{acc, t, v})
 				g.postpone(acc, t, int(g.batchKeys.Counts[k]))
 			}
@@ -145,7 +121,7 @@ func (g *groupAggregate) detachTrees() {
 			}
 			inMemory := size == 0 || v.header().Rows == 0 || p.traffic.Busy(t, int(g.batchKeys.Counts[k]), size, paged)
 			if inMemory && paged {
-				acc.PageIn(valueTree{t})
+				acc.PageIn(groupstate.ValueTree{Tree: t})
 				t.Drop()
 			} else if !inMemory && !paged {
 				w := overflow.Writer{Tree: t}
@@ -156,14 +132,19 @@ func (g *groupAggregate) detachTrees() {
 	}
 }
 
-// expireGroup removes a group whose time to live is over, with its trees.
-func (g *groupAggregate) expireGroup(key string) {
+// dropTrees drops all trees of a group that is about to be removed.
+func (g *groupAggregate) dropTrees(key string, v *groupState) {
 	for _, i := range g.paging.pageable {
-		if _, paged := g.pageable(g.table.Find(key), i).Size(); paged {
+		if _, paged := g.pageable(v, i).Size(); paged {
 			g.paging.trees.Tree(key, i).Drop()
 		}
 	}
-	g.dropStampedTrees(key)
+	g.dropCounts(key, v)
+}
+
+// expireGroup removes a group whose time to live is over, with its trees.
+func (g *groupAggregate) expireGroup(key string) {
+	g.dropTrees(key, g.table.Find(key))
 	if g.conflicts != nil {
 		g.conflicts.Note(key, false)
 	}

@@ -14,15 +14,14 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/exectest"
 	"github.com/weirstream/weir/sql/exec/internal/overflow/overflowtest"
 	"github.com/weirstream/weir/sql/exec/opspec"
-	"github.com/weirstream/weir/state/keyed"
 )
 
 // tinySets makes a set of a few values too large for memory, until the test ends.
 func tinySets(t *testing.T) {
-	overflowtest.Early(t)
-	huge, swept := hugeBytes, minSwept
-	hugeBytes, minSwept = func(*keyed.Store) int { return 200 / hugeValuesPerSet }, 1
-	t.Cleanup(func() { hugeBytes, minSwept = huge, swept })
+	overflowtest.TinySets(t)
+	swept := minSwept
+	minSwept = 1
+	t.Cleanup(func() { minSwept = swept })
 }
 
 // distinctGroup opens GROUP BYs of pagingTypes, and remembers the latest one.

@@ -9,143 +9,220 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 )
 
-// This file is overflow.go for the sets of DISTINCT under a time to live. The number of a tree's entry then has the stamp of its value:
-// the time of its last row. A value in the accumulator has a stamp that is at least as recent.
+// This file is overflow.go under a time to live. A second tree then has the stamp of each value: the time of its last row. The set of a
+// DISTINCT over append-only input needs no counts, so it has only that tree. It also keeps the entries that return to its accumulator,
+// where their stamps are at least as recent.
 //
 // An entry whose stamp has expired counts as absent, so results do not depend on when it is removed. A sweep does that once in each step
-// of the time to live, and is spread over the group's batches. A set has an accum.Sweep while it has a tree.
+// of the time to live, and is spread over the group's batches. An accumulator has an accum.Sweep while it has trees.
 
 // minSwept is by how many entries each batch of a group advances its sweeps. Tests lower it.
 var minSwept = 1 << 12
 
-// sweptPerRow more for each row let a sweep outrun new values.
-const sweptPerRow = 8
+const (
+	// sweptPerRow more for each row let a sweep outrun new values.
+	sweptPerRow = 8
+	// stampBytes is about what the stamp of a value takes, besides a second copy of the value.
+	stampBytes = 32
+	// stampCost is aggregate.Sets.EncodingCost for a stamp, which is in a map.
+	stampCost = 8
+)
 
 func numberOfStamp(at flow.Time) int64 { return int64(at)<<1 | 1 }
 
 func stampOf(n int64) flow.Time { return flow.Time(n >> 1) }
 
-// putStamped returns an entry to its accumulator, unless it has expired or the accumulator has that value.
-func (g *groupAggregate) putStamped(c countingAggregate, v *groupState, e overflow.Entry) {
-	s := g.aggs.Stamps(v.accs, c.index)
-	if _, cached := c.sets.Stamp(&s.Stamps, e.Key); !cached && stampOf(e.N) > g.ttl.ExpiredUntil(v.header().LastAccess) {
-		c.Put(c.in(v), e.Key, 1)
-		c.sets.SetStamp(&s.Stamps, e.Key, stampOf(e.N))
-	}
+// stampedCounts is one accumulator of one group, with its trees.
+type stampedCounts struct {
+	countingAggregate
+	*accum.Stamps
+	group          *groupState
+	counts, stamps overflow.Tree
+	until          flow.Time // the latest stamp that has expired
 }
 
-// dissolveStampedTrees is dissolveTrees for the trees with stamps. The restored job may have no time to live.
-func (g *groupAggregate) dissolveStampedTrees(written []int) {
-	for _, t := range g.overflow.stamped.Trees() {
-		v, _ := g.table.GetOrCreate(t.Owner)
-		for _, c := range g.overflow.counting {
-			if c.index != written[t.Number] {
-				continue
-			}
-			s := g.aggs.Stamps(v.accs, c.index)
-			for e := range t.From("") {
-				if s == nil {
-					c.Put(c.in(v), e.Key, 1)
-				} else {
-					g.putStamped(c, v, e)
-				}
-			}
-			if s != nil {
-				s.Sweep = nil
-			}
-		}
-		t.Drop()
-		g.ctx.State().Trim()
+func (g *groupAggregate) stampedCounts(c countingAggregate, key string, v *groupState) stampedCounts {
+	o, until := &g.overflow, flow.MinTime
+	if c.expires {
+		until = g.ttl.ExpiredUntil(v.header().LastAccess)
 	}
+	return stampedCounts{c, g.aggs.Stamps(v.accs, c.index), v, o.trees.Tree(key, c.index), o.stamped.Tree(key, c.index), until}
 }
 
 // loadStamped is loadCounts.
 func (g *groupAggregate) loadStamped(rows []int32) {
-	o := &g.overflow
-	for _, c := range o.counting {
+	for _, c := range g.overflow.counting {
 		paged := func(v *groupState) bool { return g.aggs.Stamps(v.accs, c.index).Sweep != nil }
 		if !slices.ContainsFunc(g.groups, paged) {
 			continue
 		}
 		for i, k := range g.batchKeys.KeyOfRow {
-			v := g.groups[k]
-			if !paged(v) {
-				continue
-			}
-			if key, missing := c.Missing(c.in(v), g.aggs.Args[c.index], int(rows[i])); missing {
-				if n := o.stamped.Tree(g.batchKeys.Keys[k], c.index).Get(key); n != 0 {
-					g.putStamped(c, v, overflow.Entry{Key: key, N: n})
+			if v := g.groups[k]; paged(v) {
+				if key, missing := c.Missing(c.in(v), g.aggs.Args[c.index], int(rows[i])); missing {
+					g.stampedCounts(c, g.batchKeys.Keys[k], v).load(key)
 				}
 			}
 		}
+		for k, v := range g.groups {
+			if c.Ranked() && paged(v) {
+				g.stampedCounts(c, g.batchKeys.Keys[k], v).loadNextBest()
+			}
+		}
+	}
+}
+
+func (s stampedCounts) load(key string) {
+	if s.sets != nil {
+		if stamp := s.stamps.Get(key); stamp != 0 {
+			s.put(key, 1, stampOf(stamp))
+		}
+	} else if n := s.counts.Set(key, 0); n != 0 {
+		s.put(key, n, stampOf(s.stamps.Set(key, 0)))
+	}
+}
+
+// loadNextBest is countingAggregate.loadNextBest, which also passes over the values that have expired.
+func (s stampedCounts) loadNextBest() {
+	for e := range s.counts.Drain {
+		if s.put(e.Key, e.N, stampOf(s.stamps.Set(e.Key, 0))) && e.N > 0 {
+			return
+		}
+	}
+}
+
+// put returns an entry to its accumulator, unless it has expired. It reports which.
+func (s stampedCounts) put(key string, n int64, stamp flow.Time) bool {
+	if stamp <= s.until {
+		s.forget(n)
+		return false
+	}
+	s.Put(s.in(s.group), key, n)
+	if s.expires {
+		s.SetStamp(&s.Stamps.Stamps, key, stamp)
+	}
+	return true
+}
+
+// forget notes that a value with n rows has expired.
+func (s stampedCounts) forget(n int64) {
+	if s.Ranked() {
+		s.Forgotten += max(0, n)
 	}
 }
 
 // pageOutStamped is pageOutCounts. It also advances the sweeps of the batch's groups.
-func (g *groupAggregate) pageOutStamped() {
-	o := &g.overflow
+func (g *groupAggregate) pageOutStamped(batchRetracts bool) {
 	for k, v := range g.groups {
-		small := o.staysInMemory(v)
-		for _, c := range o.counting {
-			s := g.aggs.Stamps(v.accs, c.index)
-			if s.Sweep == nil && small {
+		small := g.overflow.staysInMemory(v)
+		for _, c := range g.overflow.counting {
+			if small && g.aggs.Stamps(v.accs, c.index).Sweep == nil {
 				continue
 			}
-			t, now := o.stamped.Tree(g.batchKeys.Keys[k], c.index), v.header().LastAccess
-			if g.setIsDue(c, k, t, s.Sweep != nil) {
-				moveStamped(c, v, s, t)
+			s, now := g.stampedCounts(c, g.batchKeys.Keys[k], v), v.header().LastAccess
+			if g.isDue(c, k, s.stamps, s.Sweep != nil, batchRetracts) {
+				s.pageOut(now)
 			}
-			if s.Sweep != nil && (s.Sweep.From != "" || s.Sweep.Began < now) {
-				sweep(t, s.Sweep, now, g.ttl.ExpiredUntil(now), minSwept+sweptPerRow*int(g.batchKeys.Counts[k]))
-				if t.Empty() {
-					s.Sweep = nil
-				}
+			if s.Sweep != nil && c.expires && (s.Sweep.From != "" || s.Sweep.Began < now) {
+				s.sweep(now, minSwept+sweptPerRow*int(g.batchKeys.Counts[k]))
+			}
+			if s.Sweep != nil && s.stamps.Empty() {
+				s.Sweep = nil
 			}
 		}
 	}
 }
 
-// moveStamped empties a set into its tree.
-func moveStamped(c countingAggregate, v *groupState, s *accum.Stamps, t overflow.Tree) {
-	w, now := overflow.Writer{Tree: t}, v.header().LastAccess
-	c.TakeAll(c.in(v), func(key string, _ int64) {
-		at, ok := c.sets.Stamp(&s.Stamps, key)
-		if !ok { // it was restored from a job without a time to live
-			at = now
+// pageOut empties the accumulator into its trees. A value that has no stamp stays, until the next step gives it one: it has been the
+// result of a MIN or MAX, which does not expire.
+func (s stampedCounts) pageOut(now flow.Time) {
+	counts, stamps, acc := overflow.Writer{Tree: s.counts}, overflow.Writer{Tree: s.stamps}, s.in(s.group)
+	var unstamped []overflow.Entry
+	s.TakeAll(acc, func(key string, n int64) {
+		key = strings.Clone(key)
+		at, ok := s.TakeStamp(&s.Stamps.Stamps, key)
+		if !ok && s.expires {
+			unstamped = append(unstamped, overflow.Entry{Key: key, N: n})
+			return
 		}
-		w.Set(strings.Clone(key), numberOfStamp(at))
+		stamps.Set(key, numberOfStamp(at))
+		if s.sets == nil {
+			counts.Set(key, n)
+		}
 	})
-	w.Flush()
-	s.Ints, s.Strings = nil, nil
-	if s.Sweep == nil && !t.Empty() {
+	counts.Flush()
+	stamps.Flush()
+	for _, e := range unstamped {
+		s.Put(acc, e.Key, e.N)
+	}
+	s.Shrink()
+	if s.Sweep == nil {
 		s.Sweep = &accum.Sweep{Began: now}
 	}
 }
 
-// sweep starts or continues a sweep, and removes those of the next n entries whose stamp is at most until.
-func sweep(t overflow.Tree, s *accum.Sweep, now, until flow.Time, n int) {
-	if s.From == "" {
-		s.Began = now
+// sweep starts or continues a sweep, and removes those of the next n entries that have expired.
+func (s stampedCounts) sweep(now flow.Time, n int) {
+	if s.Sweep.From == "" {
+		s.Sweep.Began = now
 	}
-	w, next := overflow.Writer{Tree: t}, ""
-	for e := range t.From(s.From) {
+	counts, stamps, next := overflow.Writer{Tree: s.counts}, overflow.Writer{Tree: s.stamps}, ""
+	for e := range s.stamps.From(s.Sweep.From) {
 		if n--; n < 0 {
 			next = strings.Clone(e.Key)
 			break
 		}
-		if stampOf(e.N) <= until {
-			w.Set(e.Key, 0)
+		if stampOf(e.N) > s.until {
+			continue
+		}
+		stamps.Set(e.Key, 0)
+		if s.sets == nil {
+			s.forget(s.counts.Get(e.Key))
+			counts.Set(e.Key, 0)
 		}
 	}
-	w.Flush()
-	s.From = next
+	counts.Flush()
+	stamps.Flush()
+	s.Sweep.From = next
 }
 
-// dropStampedTrees is for a group that has expired.
-func (g *groupAggregate) dropStampedTrees(key string) {
+// addStamps is for the first row of a group whose trees were written without a time to live. The life of their values starts now.
+func (g *groupAggregate) addStamps(key string, v *groupState, now flow.Time) {
+	v.header().LastAccess = 0
 	for _, c := range g.overflow.counting {
-		if g.aggs.Stamps(g.table.Find(key).accs, c.index).Sweep != nil {
-			g.overflow.stamped.Tree(key, c.index).Drop()
+		s := g.stampedCounts(c, key, v)
+		if s.counts.Empty() {
+			continue
 		}
+		copyKeys(s.counts, s.stamps, numberOfStamp(now))
+		if c.sets != nil {
+			s.counts.Drop()
+		}
+		s.Sweep = &accum.Sweep{Began: now}
 	}
+}
+
+// removeStamps gives all restored trees the form that they have without a time to live.
+func (g *groupAggregate) removeStamps() {
+	o := &g.overflow
+	for _, t := range o.stamped.Trees() {
+		if o.countingAt(t).sets != nil {
+			copyKeys(t, o.trees.Tree(t.Owner, t.Number), 1)
+		}
+		t.Drop()
+		v, _ := g.table.GetOrCreate(t.Owner)
+		v.header().LastAccess = overflowMark
+		if s := g.aggs.Stamps(v.accs, t.Number); s != nil {
+			s.Sweep = nil
+		}
+		g.ctx.State().Trim()
+	}
+}
+
+// copyKeys sets the keys of one tree to n in another.
+func copyKeys(from, to overflow.Tree, n int64) {
+	w := overflow.Writer{Tree: to}
+	for e := range from.From("") {
+		w.Set(e.Key, n)
+	}
+	w.Flush()
 }

@@ -22,7 +22,7 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		return statetext.Show(r.codec(), func(v *topNState) statetext.Object {
 			return statetext.Object{"rows": rows.Stored(r.layout, v.rows.List)}
 		})
-	case overflow.Format: // package aggregation, which is asked first, prints its own
+	case overflow.Format: // the other packages, which are asked first, print their own
 		layout := rankLayout(rows.Form, false)
 		return func(d *rowdata.Decoder) statetext.Object {
 			var list rowstore.List

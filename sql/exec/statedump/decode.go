@@ -114,7 +114,7 @@ func newStatePrinter(d exec.Description) (p *statetext.Printer, err error) {
 func valuePrinterOf(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	for _, find := range []func(*statetext.Printer, []string) statetext.ValuePrinter{
 		aggregation.ValuePrinter, changelog.ValuePrinter, clockfilter.ValuePrinter, join.ValuePrinter, match.ValuePrinter,
-		over.ValuePrinter, rank.ValuePrinter, window.ValuePrinter,
+		over.ValuePrinter, window.ValuePrinter, rank.ValuePrinter,
 	} {
 		if printer := find(p, format); printer != nil {
 			return printer

@@ -19,6 +19,7 @@ type distinctCounts struct {
 	specs  []opspec.Aggregate
 	names  []int64                    // hashes of the specs' names, by which a changed query identifies restored coverages
 	inputs []*aggregate.CoverageInput // for each call, adds a batch of its arguments to coverages
+	pages  countPages
 
 	// Scratch memory for the current batch. The first three have an element for each row that is counted.
 	targets []*aggregate.Coverage
@@ -30,6 +31,9 @@ type distinctCounts struct {
 // countsMarker replaces the number of panes in the encoded state of a key that has coverages. The coverages follow it,
 // and then the number of panes.
 const countsMarker = -1
+
+// droppedName is stored for a coverage that the query no longer has, and whose tree has yet to be dropped.
+const droppedName = 0
 
 func newDistinctCounts(spec *opspec.PaneSpec) distinctCounts {
 	c := distinctCounts{specs: spec.Counts}
@@ -55,6 +59,20 @@ func (c *distinctCounts) coverages(v *keyPanes) []aggregate.Coverage {
 // countDistinct adds the rows of the current batch that are not late to their keys' coverages. The state for rows[i] is
 // values[o.batchKeys.KeyOfRow[i]]. times is the batch's time column.
 func (o *paneAggregate) countDistinct(values []*keyPanes, rows []int32, times []int64) {
+	c := &o.counts
+	if len(c.specs) == 0 {
+		return
+	}
+	for k, v := range values {
+		c.pages.attach(o.batchKeys.Keys[k], v)
+	}
+	o.addToCoverages(values, rows, times)
+	for k, v := range values {
+		c.pages.detach(o.batchKeys.Keys[k], v, int(o.batchKeys.Counts[k]))
+	}
+}
+
+func (o *paneAggregate) addToCoverages(values []*keyPanes, rows []int32, times []int64) {
 	c, w, b := &o.counts, o.window, o.input
 	for n, s := range c.specs {
 		c.targets = c.targets[:0]
@@ -100,7 +118,7 @@ func (o *paneAggregate) windowsOf(ms int64) aggregate.Span {
 
 // closeWindow appends to numbers a key's distinct counts for the window with the given end.
 func (c *distinctCounts) closeWindow(numbers []int64, v *keyPanes, end int64) []int64 {
-	for i := range c.coverages(v) {
+	for i := range c.coverages(v)[:len(c.specs)] {
 		numbers = append(numbers, v.counts[i].Close(end))
 	}
 	return numbers
@@ -113,12 +131,16 @@ func (c *distinctCounts) encode(buf []byte, v *keyPanes) []byte {
 	}
 	buf = rowdata.AppendInt(rowdata.AppendInt(buf, countsMarker), int64(len(v.counts)))
 	for i := range v.counts {
-		buf = v.counts[i].Append(rowdata.AppendInt(buf, c.names[i]))
+		name := int64(droppedName)
+		if i < len(c.names) {
+			name = c.names[i]
+		}
+		buf = v.counts[i].Append(rowdata.AppendInt(buf, name))
 	}
 	return buf
 }
 
-// decode reads what encode has written. It drops the coverages that the query no longer has; new ones start empty.
+// decode reads what encode has written. New coverages start empty. It drops those that the query no longer has, unless they have a tree.
 func (c *distinctCounts) decode(d *rowdata.Decoder, v *keyPanes) {
 	peek := *d
 	if peek.Int() != countsMarker {
@@ -135,12 +157,14 @@ func (c *distinctCounts) decode(d *rowdata.Decoder, v *keyPanes) {
 			d.Damaged = true
 			return
 		}
-		for i := range c.names {
-			if c.names[i] == name && !restored[i] { // two may have the same name
-				c.coverages(v)[i] = coverage
-				restored[i] = true
-				break
-			}
+		i := 0
+		for i < len(c.names) && (c.names[i] != name || restored[i]) { // two may have the same name
+			i++
+		}
+		if i < len(c.names) {
+			c.coverages(v)[i], restored[i] = coverage, true
+		} else if _, paged := coverage.TreeNumber(); paged {
+			v.counts = append(c.coverages(v), coverage)
 		}
 	}
 }

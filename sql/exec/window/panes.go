@@ -31,7 +31,7 @@ type keyPanes struct {
 	all  []pane // sorted by time
 	next int64  // the window end for which the key's timer is set; none of its windows ends earlier
 	// counts has the distinct values of each COUNT(DISTINCT), which are kept outside the panes. It is nil if there are
-	// none.
+	// none. Until the key's next window, it may end with those of calls that a changed query has dropped.
 	counts []aggregate.Coverage
 }
 
@@ -117,6 +117,9 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	o.writer = groupstate.NewResultWriter(o.key, &o.aggs, &o.out)
 	o.table, err = groupstate.OpenTable(ctx, &o.aggs, o.codec())
 	if err != nil {
+		return err
+	}
+	if err := o.counts.pages.open(ctx, len(o.spec.Counts)); err != nil {
 		return err
 	}
 	o.table.Prefetch, o.table.PrefetchMore = func(v *keyPanes) { prefetch.Slice(v.all) }, o.prefetchOldest
@@ -258,6 +261,7 @@ func (o *paneAggregate) fireTimers(now flow.Time) bool {
 		}
 		if o.window.Kind != opspec.Session {
 			o.closeWindow(key, v, t)
+			o.counts.pages.closed(key, v, len(o.spec.Counts))
 		} else if v.all[0].end == v.next { // otherwise the session has grown since the timer was set
 			p := v.all[0]
 			o.writer.Add(key, p.accs, p.start*microsPerMilli, p.end*microsPerMilli, int64(t)*microsPerMilli)
@@ -342,6 +346,7 @@ func (o *paneAggregate) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *paneAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.counts.pages.sets.Checkpoint()
 	return groupstate.Snapshot(s, o.ctx, &o.out, &o.aggs, o.table)
 }
 

@@ -1,8 +1,10 @@
 package window
 
 import (
+	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
 // ValuePrinter returns the function that decodes one value of keyed state and converts it to JSON, for package
@@ -20,6 +22,12 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 				return p.WithResults(statetext.Object{"from": statetext.TimeJSON(x.start), "to": statetext.TimeJSON(x.end)}, x.accs)
 			})}
 		})
+	case overflow.Format: // as in a key, the values are not printed
+		if format[1] == spanPages {
+			return func(d *rowdata.Decoder) statetext.Object {
+				return statetext.Object{"values": statetext.CountJSON(int64(len(overflow.ReadLeaf(d))))}
+			}
+		}
 	case "session2":
 		o := &sessionAssigner{layout: rowstore.NewLayout(rows.Form, 0)}
 		return statetext.Show(o.codec(), func(v *openSessions) statetext.Object {

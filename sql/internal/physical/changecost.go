@@ -249,10 +249,6 @@ func (p *Plan) costOfGroup(n *logical.Node) changeCost {
 	if c := costOfCalls(n.Calls); c.reads != "" {
 		return c
 	}
-	countsValues := func(c logical.Call) bool { return c.Spec.Func != nil && c.Spec.Func.NewCounts != nil }
-	if op.TTL > 0 && slices.ContainsFunc(n.Calls, countsValues) {
-		return changeCost{valuesOfGroup, "each checkpoint writes a changed group whole if its values have a time to live"}
-	}
 	if changing := p.repeatedInput(n.Inputs[0], map[*logical.Node]bool{}); changing != nil && !p.isJoinedWithItsInput(n) {
 		tables := strings.ReplaceAll(tablesRead(changing), "default_catalog.default_database.", "")
 		return changeCost{rowsOfKey, "the partners of a row of " + tables + " are not aggregated before their join"}

@@ -18,12 +18,12 @@ import (
 // An idle group expires as a whole. For a busy one, the operator calls Expire a few times in each time to live
 // (opstate.TTLSteps), which scans all stamps. So values need no timers.
 type valueExpiry struct {
-	expirers []aggregate.Expirer // by aggregate, nil for one without values; the slice is nil if no value expires
-	offsets  []uintptr           // of each aggregate's Stamps in a group
+	expirers []aggregate.Expirer // by aggregate, nil for one without values; the slice is nil if no group has Stamps
+	offsets  []uintptr           // of each aggregate's Stamps in a group, or 0
 	Now      flow.Time           // the access time of the current rows
 }
 
-// Stamps is the extra field of an aggregate.
+// Stamps is the extra field of an aggregate whose values expire, or can move to a tree.
 type Stamps struct {
 	aggregate.Stamps
 	// Sweep is nil unless some of the values are in a tree. It is stored after the stamps, so earlier releases refuse such a group.
@@ -40,24 +40,28 @@ var stampsCodec, sweepCodec = codec.MustFor[aggregate.Stamps](), codec.MustFor[S
 
 // ExpireValues makes room for stamps in each group. It must be called before the first group is made.
 func (a *Aggregator) ExpireValues() {
-	if !slices.ContainsFunc(a.Specs, opspec.Aggregate.HasValues) {
+	needsStamps := func(s opspec.Aggregate) bool { return s.HasValues() || s.Func != nil && s.Func.NewCounts != nil }
+	if !slices.ContainsFunc(a.Specs, needsStamps) {
 		return
 	}
 	e := valueExpiry{expirers: make([]aggregate.Expirer, len(a.Specs)), offsets: make([]uintptr, len(a.Specs))}
 	fields := slices.Collect(a.GroupType.Fields())
 	for i, s := range a.Specs {
-		if s.HasValues() { // its accumulator is fields[i+1], because the header comes first
+		if needsStamps(s) { // its accumulator is fields[i+1], because the header comes first
 			fields = append(fields, reflect.StructField{Name: "Stamps" + fields[i+1].Name, Type: reflect.TypeFor[Stamps]()})
 			a.GroupType = reflect.StructOf(fields)
-			e.expirers[i], e.offsets[i] = s.Func.NewExpirer(), a.GroupType.Field(len(fields)-1).Offset
+			e.offsets[i] = a.GroupType.Field(len(fields) - 1).Offset
+		}
+		if s.HasValues() {
+			e.expirers[i] = s.Func.NewExpirer()
 		}
 	}
 	a.ValueTTL = e
 }
 
-// Stamps returns the stamps of aggregate i in a group, or nil if its values do not expire.
+// Stamps returns the stamps of aggregate i in a group, or nil if it has no such field.
 func (a *Aggregator) Stamps(group unsafe.Pointer, i int) *Stamps {
-	if a.ValueTTL.expirers == nil || a.ValueTTL.expirers[i] == nil {
+	if a.ValueTTL.offsets == nil || a.ValueTTL.offsets[i] == 0 {
 		return nil
 	}
 	return (*Stamps)(unsafe.Add(group, a.ValueTTL.offsets[i]))
@@ -95,7 +99,7 @@ func (a *Aggregator) Expire(group unsafe.Pointer, until flow.Time) {
 // appendStamps encodes the stamps of aggregate i in a group, if it has any. They are stored after its accumulator.
 func (a *Aggregator) appendStamps(buf []byte, group unsafe.Pointer, i int) ([]byte, error) {
 	s := a.Stamps(group, i)
-	if s == nil {
+	if s == nil || s.Sweep == nil && !a.Specs[i].HasValues() {
 		return buf, nil
 	}
 	buf, err := stampsCodec.Append(buf, &s.Stamps)

@@ -3,6 +3,7 @@ package exectest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/operators"
@@ -58,9 +59,24 @@ func UpdateCounts(h *ot.Harness, n, sign int) {
 	})
 }
 
+// Order rearranges an output before it is compared.
+type Order func([]Change)
+
+// AnyOrder is for an output of inserts whose order is unspecified, such as that of windows that end together.
+func AnyOrder(out []Change) {
+	slices.SortFunc(out, func(a, b Change) int { return strings.Compare(a.Row, b.Row) })
+}
+
+func inOrder(out []Change, order []Order) []Change {
+	for _, rearrange := range order {
+		rearrange(out)
+	}
+	return out
+}
+
 // CheckOverflow runs a script in rounds with a restore between them, once on the heap and once on changing backends, and checks that the
 // output is the same. op returns the operator of a round. trees counts those of the latest operator, of which there must be some.
-func CheckOverflow(t *testing.T, script []ot.Event, op func(round int) operators.Operator, trees func() int) {
+func CheckOverflow(t *testing.T, script []ot.Event, op func(round int) operators.Operator, trees func() int, order ...Order) {
 	t.Helper()
 	const rounds = 10
 	most := 0
@@ -74,7 +90,7 @@ func CheckOverflow(t *testing.T, script []ot.Event, op func(round int) operators
 			s.Restore = []*ot.Snapshot{h.Snapshot()}
 			out, most, round = append(out, ot.Take[Change](h, 0)...), max(most, trees()), round+1
 		}
-		return out
+		return inOrder(out, order)
 	}
 	if want, got := play(false), play(true); most == 0 || !slices.Equal(got, want) {
 		t.Errorf("with up to %d trees, the output is\n%v, and not\n%v", most, got, want)

@@ -24,7 +24,7 @@ func (o restoring) Open(ctx *operators.Context) error {
 
 // CheckStored restores a committed snapshot from the middle of a script into three subtasks, and those into one. The second half of the
 // script must then have the same output as without a restore. trees counts those of the latest operator, which must have restored some.
-func CheckStored(t *testing.T, path string, script []ot.Event, op func() operators.Operator, trees func() int) {
+func CheckStored(t *testing.T, path string, script []ot.Event, op func() operators.Operator, trees func() int, order ...Order) {
 	t.Helper()
 	const subtasks = 3
 	s := ot.Setup{New: op, Start: 10_000, Disk: true, Memory: 1 << 20, MaxParallelism: subtasks}
@@ -52,7 +52,7 @@ func CheckStored(t *testing.T, path string, script []ot.Event, op func() operato
 	finish := func(h *ot.Harness) []Change {
 		h.Do(rest...)
 		h.End()
-		return ot.Take[Change](h, 0)
+		return inOrder(ot.Take[Change](h, 0), order)
 	}
 	if got, want := finish(restored), finish(h); !slices.Equal(got, want) {
 		t.Errorf("after %s, the output is\n%v, and not\n%v", path, got, want)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // Early makes keys with a few entries overflow into trees of tiny pages, until the test ends.
@@ -16,4 +17,12 @@ func Early(t *testing.T) {
 		overflow.MaxLimit, overflow.MaxBusy, overflow.PageBytes, overflow.MaxQueuedBytes = limit, busy, bytes, queued
 		overflow.MinRunKeys = runKeys
 	})
+}
+
+// TinySets is Early, and also makes a set of a few values too large for memory.
+func TinySets(t *testing.T) {
+	Early(t)
+	old := overflow.MaxSetBytes
+	overflow.MaxSetBytes = func(*keyed.Store, int) int { return 200 }
+	t.Cleanup(func() { overflow.MaxSetBytes = old })
 }

@@ -1,0 +1,95 @@
+package aggregation
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	ot "github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/sql/aggregate"
+	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/opspec"
+)
+
+func newChangingGroup(t *testing.T, ttl flow.Time) *distinctGroup {
+	d := newDistinctGroup(t, ttl)
+	d.spec.Updating, d.spec.Aggregates = true, []opspec.Aggregate{
+		aggregateOver(t, aggregate.Call{Name: "MAX", Retract: true}, 1),
+		aggregateOver(t, aggregate.Call{Name: "MIN", Retract: true}, 2),
+		aggregateOver(t, aggregate.Call{Name: "COUNT", Retract: true, Distinct: true}, 1),
+		aggregateOver(t, aggregate.Call{Name: "LAST_VALUE", Retract: true, Ordered: true}, 1, 2),
+	}
+	return d
+}
+
+// timedChanges has batches of inserts and of deletes of earlier rows, 15 ms apart. No group is idle for long.
+func timedChanges(rng *rand.Rand, batches int) (script []ot.Event) {
+	var live []string
+	for i := range batches {
+		batch := []exectest.Change{exectest.Inserted(string(rune('0'+i%4)) + pagingRow(rng)[1:])}
+		live = append(live, batch[0].Row)
+		for range rng.IntN(4) {
+			if at := rng.IntN(len(live)); rng.IntN(batches) < i && len(live) > 1 {
+				batch, live = append(batch, exectest.Deleted(live[at])), slices.Delete(live, at, at+1)
+			} else {
+				live = append(live, pagingRow(rng))
+				batch = append(batch, exectest.Inserted(live[len(live)-1]))
+			}
+		}
+		script = append(script, ot.Clock(flow.Time(10_000+15*i)), ot.Record(0, batch, 0))
+	}
+	return script
+}
+
+// Between the rounds, an aggregate is dropped and added again. At the end, the time to live removes all groups.
+func TestStampedCountsChangeNothing(t *testing.T) {
+	tinySets(t)
+	for seed := range 2 * *overflowSeeds {
+		d, script := newChangingGroup(t, 600), append(timedChanges(rand.New(rand.NewPCG(uint64(seed), 0)), 400), ot.Clock(20_000))
+		all := d.spec.Aggregates
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
+			d.spec.Aggregates, d.spec.MiniBatch = all, seed%2 == 1
+			if round == 9 {
+				d.spec.Aggregates = slices.Delete(slices.Clone(all), seed%len(all), seed%len(all)+1)
+			}
+			return d.new()
+		}, d.trees)
+		if n := d.trees(); n > 0 {
+			t.Errorf("seed %d: %d trees have outlived their groups", seed, n)
+		}
+	}
+}
+
+// The values stay in their trees, and so within the memory budget.
+func TestTreesOutliveAChangeOfTheTimeToLive(t *testing.T) {
+	tinySets(t)
+	for _, d := range []*distinctGroup{newDistinctGroup(t, 0), newChangingGroup(t, 0)} {
+		script := timedRows(rand.New(rand.NewPCG(1, 0)), 200)
+		if d.spec.Updating {
+			script = timedChanges(rand.New(rand.NewPCG(1, 0)), 200)
+		}
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
+			d.spec.TTL = flow.Time(round%2) * 8000 // nothing expires
+			return d.new()
+		}, d.trees)
+
+		s := ot.Setup{New: d.new, Start: 10_000, Disk: true, Memory: 1 << 20}
+		for round, events := range [][]ot.Event{script[:len(script)/2], nil, nil} {
+			d.spec.TTL = flow.Time(round%2) * 8000
+			h := ot.Open(t, s)
+			h.Do(events...)
+			s.Restore = []*ot.Snapshot{h.Snapshot()}
+			if d.trees() == 0 {
+				t.Errorf("round %d has no trees", round)
+			}
+		}
+	}
+}
+
+func TestStoredStampsOfCountsAreRestored(t *testing.T) {
+	tinySets(t)
+	d := newChangingGroup(t, 600)
+	exectest.CheckStored(t, "testdata/stampedcounts.snapshot", timedChanges(rand.New(rand.NewPCG(1, 2)), 160), d.new, d.trees)
+}
