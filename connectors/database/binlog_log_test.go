@@ -275,7 +275,8 @@ var mysqlLogCases = map[string]func(c *changeCase){
 		m.config.Recopies = func() []database.Recopy {
 			return []database.Recopy{{ID: "1", Table: database.TableName{Schema: c.name, Name: "t"}}}
 		}
-		m.catchesUpWith(nil, "read t 1,4")
+		// Without a new change, the restored position would count as caught up before the source has seen the request.
+		m.catchesUpWith([]string{"UPDATE t SET n = 5"}, "update t 1,5", "read t 1,5")
 		st.Equal(c.t, m.checkpoint().Warnings)
 	},
 	"log_requested_copy": func(c *changeCase) {
