@@ -148,6 +148,11 @@ func TestUpgradeFromAnInitialSavepoint(t *testing.T) {
 		if j, err := upgrade(web.UpgradeStateless, savepoint+"-typo"); err == nil || j.ID != first.ID {
 			t.Fatalf("job %s runs after a wrong path: %v", j.ID, err)
 		}
+		var removal error
+		r.at(2, func(propose func() (any, error)) (any, error) {
+			removal = c.RemoveSavepoint(t.Context(), savepoint)
+			return propose()
+		})
 		for _, step := range []struct{ mode, initial, want string }{
 			{web.UpgradeLastState, savepoint, string(first.ID) + "/chk-"}, // it has checkpoints of its own
 			{web.UpgradeLastState, savepoint, savepoint},
@@ -158,6 +163,9 @@ func TestUpgradeFromAnInitialSavepoint(t *testing.T) {
 			if err != nil || !strings.HasPrefix(j.Restore, step.want) || step.want == "" && j.Restore != "" {
 				t.Fatalf("%+v: the job has started from %q: %v", step, j.Restore, err)
 			}
+		}
+		if !strings.Contains(fmt.Sprint(removal), "starts from there") {
+			t.Errorf("removing the savepoint during a change: %v", removal)
 		}
 	})
 }
