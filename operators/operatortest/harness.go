@@ -438,6 +438,13 @@ func (h *Harness) Snapshot() *Snapshot {
 	return h.write(h.freeze(flow.Periodic))
 }
 
+// Freeze begins a checkpoint. The result writes it, as another goroutine would while the operator continues.
+func (h *Harness) Freeze() (write func() *Snapshot) {
+	h.t.Helper()
+	s, frozen := h.freeze(flow.Periodic)
+	return func() *Snapshot { return h.write(s, frozen) }
+}
+
 // Final takes the last checkpoint, when all lanes have ended.
 func (h *Harness) Final() *Snapshot {
 	h.t.Helper()

@@ -102,16 +102,17 @@ func (c *Coverage) PageOut(number int, store func(key string, n int64)) {
 	}
 }
 
-// Sweep must follow each Close of a coverage that has a tree. Once half of the tree's runs have ended, it passes their keys to remove, in
-// ascending order. So the tree follows the open windows, at a constant cost for each run.
-func (c *Coverage) Sweep(t Tree, remove func(key string)) {
+// Sweep must follow each Close of a coverage that has a tree. Once half of the tree's runs have ended, it passes all keys to visit, in
+// ascending order, which must remove those that have ended. So the tree follows the open windows, at a constant cost for each run.
+func (c *Coverage) Sweep(t Tree, visit func(key string, ended bool)) {
 	p := c.paged
 	if 2*p.ended > p.runs {
 		for key, length := range t.Ascend("") {
-			if spanOf(key, length).To <= c.closed {
-				remove(key)
+			ended := spanOf(key, length).To <= c.closed
+			if ended {
 				p.runs--
 			}
+			visit(key, ended)
 		}
 		p.ended = 0
 	}

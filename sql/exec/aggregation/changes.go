@@ -163,6 +163,9 @@ func (g *groupAggregate) restart(k int32) {
 	v := g.groups[k]
 	g.dropCounts(g.batchKeys.Keys[k], v)
 	head := *v.header()
+	if v.overflows() {
+		head.LastAccess = 0
+	}
 	v.accs = g.aggs.NewGroup()
 	*v.header() = head
 }

@@ -299,7 +299,7 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 		g.scheduleWakeUp()
 		return
 	}
-	g.loadCounts(rows)
+	g.loadCounts(rows, b.Ops)
 	g.attachTrees()
 	g.update(b, rows)
 	g.noteConflicts()
@@ -314,7 +314,7 @@ func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 
 // accumulateInTrees is accumulate for a whole batch, whose groups may have trees.
 func (g *groupAggregate) accumulateInTrees(b *column.Batch, rows []int32) {
-	g.loadCounts(rows)
+	g.loadCounts(rows, b.Ops)
 	g.attachTrees()
 	g.accumulate(b, rows, g.batchKeys.KeyOfRow)
 	g.detachTrees()

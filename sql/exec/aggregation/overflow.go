@@ -139,10 +139,10 @@ func (g *groupAggregate) dissolveTrees() {
 }
 
 // loadCounts moves the counts that the current batch needs to their accumulators.
-func (g *groupAggregate) loadCounts(rows []int32) {
+func (g *groupAggregate) loadCounts(rows []int32, ops []operators.Op) {
 	o := &g.overflow
 	if g.spec.TTL > 0 {
-		g.loadStamped(rows)
+		g.loadStamped(rows, ops)
 		return
 	}
 	if o.counting == nil || !slices.ContainsFunc(g.groups, (*groupState).overflows) {
@@ -254,7 +254,7 @@ func (g *groupAggregate) isDue(c countingAggregate, k int, t overflow.Tree, page
 }
 
 // dropCounts drops the trees of a group's counting aggregates. One that has lost its last row has counts there only if the input has
-// retracted rows that it never inserted, or that have expired.
+// retracted rows that it never inserted, or that have expired. It only reads v, which a snapshot may be encoding.
 func (g *groupAggregate) dropCounts(key string, v *groupState) {
 	o := &g.overflow
 	for _, c := range o.counting {
@@ -264,8 +264,5 @@ func (g *groupAggregate) dropCounts(key string, v *groupState) {
 			continue
 		}
 		o.trees.Tree(key, c.index).Drop()
-	}
-	if v.overflows() {
-		v.header().LastAccess = 0
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec/internal/accum"
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 )
@@ -15,6 +16,7 @@ import (
 //
 // An entry whose stamp has expired counts as absent, so results do not depend on when it is removed. A sweep does that once in each step
 // of the time to live, and is spread over the group's batches. An accumulator has an accum.Sweep while it has trees.
+// A restore with a longer time to live revives the entries that no sweep has reached.
 
 // minSwept is by how many entries each batch of a group advances its sweeps. Tests lower it.
 var minSwept = 1 << 12
@@ -50,17 +52,25 @@ func (g *groupAggregate) stampedCounts(c countingAggregate, key string, v *group
 }
 
 // loadStamped is loadCounts.
-func (g *groupAggregate) loadStamped(rows []int32) {
+func (g *groupAggregate) loadStamped(rows []int32, ops []operators.Op) {
 	for _, c := range g.overflow.counting {
 		paged := func(v *groupState) bool { return g.aggs.Stamps(v.accs, c.index).Sweep != nil }
 		if !slices.ContainsFunc(g.groups, paged) {
 			continue
 		}
 		for i, k := range g.batchKeys.KeyOfRow {
-			if v := g.groups[k]; paged(v) {
-				if key, missing := c.Missing(c.in(v), g.aggs.Args[c.index], int(rows[i])); missing {
-					g.stampedCounts(c, g.batchKeys.Keys[k], v).load(key)
-				}
+			v := g.groups[k]
+			if !paged(v) {
+				continue
+			}
+			key, missing := c.Missing(c.in(v), g.aggs.Args[c.index], int(rows[i]))
+			if !missing {
+				continue
+			}
+			s := g.stampedCounts(c, g.batchKeys.Keys[k], v)
+			// The retraction of a value that MIN or MAX lacks is set off against the rows that have expired, so those must all be counted.
+			if !s.load(key) && c.Ranked() && ops != nil && ops[rows[i]].Retracts() {
+				s.finishSweeps()
 			}
 		}
 		for k, v := range g.groups {
@@ -71,14 +81,14 @@ func (g *groupAggregate) loadStamped(rows []int32) {
 	}
 }
 
-func (s stampedCounts) load(key string) {
+// load returns the entry of a key to the accumulator, and reports whether there was one that has not expired.
+func (s stampedCounts) load(key string) bool {
 	if s.sets != nil {
-		if stamp := s.stamps.Get(key); stamp != 0 {
-			s.put(key, 1, stampOf(stamp))
-		}
-	} else if n := s.counts.Set(key, 0); n != 0 {
-		s.put(key, n, stampOf(s.stamps.Set(key, 0)))
+		stamp := s.stamps.Get(key)
+		return stamp != 0 && s.put(key, 1, stampOf(stamp))
 	}
+	n := s.counts.Set(key, 0)
+	return n != 0 && s.put(key, n, stampOf(s.stamps.Set(key, 0)))
 }
 
 // loadNextBest is countingAggregate.loadNextBest, which also passes over the values that have expired.
@@ -118,12 +128,12 @@ func (g *groupAggregate) pageOutStamped(batchRetracts bool) {
 			if small && g.aggs.Stamps(v.accs, c.index).Sweep == nil {
 				continue
 			}
-			s, now := g.stampedCounts(c, g.batchKeys.Keys[k], v), v.header().LastAccess
+			s := g.stampedCounts(c, g.batchKeys.Keys[k], v)
 			if g.isDue(c, k, s.stamps, s.Sweep != nil, batchRetracts) {
-				s.pageOut(now)
+				s.pageOut()
 			}
-			if s.Sweep != nil && c.expires && (s.Sweep.From != "" || s.Sweep.Began < now) {
-				s.sweep(now, minSwept+sweptPerRow*int(g.batchKeys.Counts[k]))
+			if s.sweepIsDue() {
+				s.sweep(minSwept+sweptPerRow*int(g.batchKeys.Counts[k]))
 			}
 			if s.Sweep != nil && s.stamps.Empty() {
 				s.Sweep = nil
@@ -134,7 +144,7 @@ func (g *groupAggregate) pageOutStamped(batchRetracts bool) {
 
 // pageOut empties the accumulator into its trees. A value that has no stamp stays, until the next step gives it one: it has been the
 // result of a MIN or MAX, which does not expire.
-func (s stampedCounts) pageOut(now flow.Time) {
+func (s stampedCounts) pageOut() {
 	counts, stamps, acc := overflow.Writer{Tree: s.counts}, overflow.Writer{Tree: s.stamps}, s.in(s.group)
 	var unstamped []overflow.Entry
 	s.TakeAll(acc, func(key string, n int64) {
@@ -156,14 +166,25 @@ func (s stampedCounts) pageOut(now flow.Time) {
 	}
 	s.Shrink()
 	if s.Sweep == nil {
-		s.Sweep = &accum.Sweep{Began: now}
+		s.Sweep = &accum.Sweep{Began: s.group.lastAccess()}
+	}
+}
+
+// sweepIsDue reports whether the trees may have entries that have expired.
+func (s stampedCounts) sweepIsDue() bool {
+	return s.Sweep != nil && s.expires && (s.Sweep.From != "" || s.Sweep.Began < s.group.lastAccess())
+}
+
+func (s stampedCounts) finishSweeps() {
+	for s.sweepIsDue() {
+		s.sweep(minSwept)
 	}
 }
 
 // sweep starts or continues a sweep, and removes those of the next n entries that have expired.
-func (s stampedCounts) sweep(now flow.Time, n int) {
+func (s stampedCounts) sweep(n int) {
 	if s.Sweep.From == "" {
-		s.Sweep.Began = now
+		s.Sweep.Began = s.group.lastAccess()
 	}
 	counts, stamps, next := overflow.Writer{Tree: s.counts}, overflow.Writer{Tree: s.stamps}, ""
 	for e := range s.stamps.From(s.Sweep.From) {
@@ -182,6 +203,8 @@ func (s stampedCounts) sweep(now flow.Time, n int) {
 	}
 	counts.Flush()
 	stamps.Flush()
+	s.stamps.Trim()
+	s.counts.Trim()
 	s.Sweep.From = next
 }
 

@@ -3,6 +3,7 @@ package aggregation
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/flow"
@@ -92,4 +93,47 @@ func TestStoredStampsOfCountsAreRestored(t *testing.T) {
 	tinySets(t)
 	d := newChangingGroup(t, 600)
 	exectest.CheckStored(t, "testdata/stampedcounts.snapshot", timedChanges(rand.New(rand.NewPCG(1, 2)), 160), d.new, d.trees)
+}
+
+func TestAPagedGroupExpiresDuringASnapshot(t *testing.T) {
+	tinySets(t)
+	d := newDistinctGroup(t, 0)
+	s := ot.Setup{New: d.new, Start: 10_000, Disk: true, Memory: 1 << 20}
+	h := ot.Open(t, s)
+	h.Do(distinctRows(0, 100))
+	d.spec.TTL = 400
+	h = exectest.Restart(t, h, s)
+	write := h.Freeze()
+	h.Do(ot.Clock(11_000))
+	s.Restore = []*ot.Snapshot{write()}
+	h = ot.Open(t, s)
+	h.Do(distinctRows(0, 1))
+	for _, c := range ot.Take[exectest.Change](h, 0) {
+		if !strings.HasPrefix(c.Row, "0 100 ") {
+			t.Errorf("a repeated value has caused %v", c)
+		}
+	}
+}
+
+// The clock jumps, so whole groups expire, and their rows are retracted later.
+func TestStampedCountsOfExpiredGroups(t *testing.T) {
+	tinySets(t)
+	for seed := range 8 * *overflowSeeds {
+		rng, now := rand.New(rand.NewPCG(uint64(seed), 9)), flow.Time(10_000)
+		script := timedChanges(rng, 400)
+		for i := 0; i < len(script); i += 2 {
+			now += flow.Time(rng.IntN(25) + 700*(rng.IntN(100)/99))
+			script[i] = ot.Clock(now)
+		}
+		d := newChangingGroup(t, 600)
+		d.spec.Aggregates, d.spec.MiniBatch = d.spec.Aggregates[:2], seed%2 == 1
+		play := func(disk bool) []exectest.Change {
+			h := ot.Open(t, ot.Setup{New: d.new, Start: 10_000, Disk: disk, Memory: 1 << 20})
+			h.Do(script...)
+			return ot.Take[exectest.Change](h, 0)
+		}
+		if !slices.Equal(play(true), play(false)) {
+			t.Errorf("seed %d: the results on disk differ from those on the heap", seed)
+		}
+	}
 }

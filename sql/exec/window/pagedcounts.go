@@ -86,7 +86,12 @@ func (p *countPages) closed(key string, v *keyPanes, calls int) {
 			continue
 		}
 		w := overflow.Writer{Tree: t}
-		v.counts[i].Sweep(groupstate.ValueTree{Tree: t}, func(key string) { w.Set(key, 0) })
+		v.counts[i].Sweep(groupstate.ValueTree{Tree: t}, func(key string, ended bool) {
+			if ended {
+				w.Set(key, 0)
+			}
+			t.Trim()
+		})
 		w.Flush()
 	}
 	v.counts = slices.Delete(v.counts, min(calls, len(v.counts)), len(v.counts))

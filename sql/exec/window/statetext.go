@@ -1,6 +1,8 @@
 package window
 
 import (
+	"strings"
+
 	"github.com/weirstream/weir/sql/exec/internal/overflow"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
@@ -23,7 +25,7 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 			})}
 		})
 	case overflow.Format: // as in a key, the values are not printed
-		if format[1] == spanPages {
+		if strings.HasPrefix(format[1], spanPages) {
 			return func(d *rowdata.Decoder) statetext.Object {
 				return statetext.Object{"values": statetext.CountJSON(int64(len(overflow.ReadLeaf(d))))}
 			}

@@ -77,6 +77,9 @@ func (s *Store) Trim() {
 	}
 }
 
+// Trim is Store.Trim, for a loop over the entries of t.
+func (t Tree) Trim() { t.store.Trim() }
+
 // InMemory returns the number of pages that are not evicted. Tests bound it.
 func (s *Store) InMemory() int { return s.pages.Rows.Len() }
 
