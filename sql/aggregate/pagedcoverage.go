@@ -145,7 +145,8 @@ func (p *pagedRuns) read(buf []byte) ([]byte, error) {
 	}
 	buf, p.steps = buf[w:], make([]step, steps)
 	for _, n := range p.numbers() {
-		if *n, w = binary.Varint(buf); w <= 0 {
+		*n, w = binary.Varint(buf)
+		if w <= 0 {
 			return nil, state.ErrDamaged
 		}
 		buf = buf[w:]
