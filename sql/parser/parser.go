@@ -176,7 +176,7 @@ func (p *parser) peek() token { return *p.current() }
 // current is peek without a copy, for the tests that the parser makes dozens of times for each token. The result is valid until next.
 func (p *parser) current() *token {
 	if len(p.tokens) == 0 {
-		p.ahead(0)
+		p.tokens = append(p.tokens, p.lexer.next())
 	}
 	return &p.tokens[0]
 }

@@ -261,8 +261,10 @@ func (o *Owners) markEnded(j metadata.Job) error {
 	if err != nil {
 		return err
 	}
-	_, changing := o.meta.Records.ChangeOf(j.ID) // see cancelledVersions
-	keeps := KeepsCheckpoints(j) || changing && len(ids) > 0
+	keeps := KeepsCheckpoints(j)
+	if !keeps && len(ids) > 0 {
+		_, keeps = o.meta.Records.ChangeOf(j.ID) // see cancelledVersions
+	}
 	if keeps && len(ids) > 0 {
 		return checkpoint.MarkEnded(store, dir, j.Submitted, j.State)
 	}

@@ -133,7 +133,7 @@ func (g *groupAggregate) pageOutStamped(batchRetracts bool) {
 				s.pageOut()
 			}
 			if s.sweepIsDue() {
-				s.sweep(minSwept+sweptPerRow*int(g.batchKeys.Counts[k]))
+				s.sweep(minSwept + sweptPerRow*int(g.batchKeys.Counts[k]))
 			}
 			if s.Sweep != nil && s.stamps.Empty() {
 				s.Sweep = nil
