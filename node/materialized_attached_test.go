@@ -251,14 +251,14 @@ func TestSourceTypesGiveTheSourcesResultOrARefusal(t *testing.T) {
 		"SELECT min(ip::text) FROM %s", count + "WHERE ip::text = '10.0.0.9/32'", "SELECT ip::varchar FROM %s GROUP BY ip ORDER BY 1 LIMIT 1",
 		"SELECT DISTINCT span FROM %s", "SELECT count(DISTINCT span) FROM %s", "SELECT sum(span) FROM %s WHERE span > '23 hours'",
 		"SELECT span FROM %s GROUP BY id ORDER BY id LIMIT 1", "SELECT span FROM %s GROUP BY id, span ORDER BY id LIMIT 1",
-		count + "WHERE mail LIKE 'a_n'", "SELECT max(x) FROM %s, unnest(moods[1:2]) m (x)",
+		count + "WHERE mail LIKE 'a_n'", "SELECT max(x) FROM %s, unnest(moods[1:2]) m (x)", "SELECT min(lower(r)) FROM %s",
 	}
 	refused := []string{
 		"SELECT array_agg(id ORDER BY ip) FROM %s", "SELECT 'low' AS u UNION ALL SELECT u FROM %s ORDER BY u",
 		"SELECT greatest(u, 'medium') FROM %s", count + "WHERE strpos(mail, 'a') = 1", count + "GROUP BY ROLLUP (mail)",
 		count + "WHERE 'ANN' IN (SELECT mail FROM %[1]s)", count + "WHERE 'a' = ANY (tags)", count + "WHERE mail = 'ANN'::text",
 		count + "WHERE coalesce(mail, u::text) = 'ANN'", count + "a JOIN %[1]s b ON a.tags = b.tags", "SELECT max(u) OVER () FROM %s",
-		count + "WHERE ip = '10.0.0.9/32'", "SELECT lower(r) FROM %s",
+		count + "WHERE ip = '10.0.0.9/32'", "SELECT min(r) FROM %s",
 		"SELECT u FROM %s WHERE id = '0F8FAD5B-D9CB-469F-A165-70867728950E'", "SELECT bits::int FROM %s",
 		"SELECT max(moods[1]) FROM %s", count + "WHERE 'a' = ANY (tags[:1])",
 	}

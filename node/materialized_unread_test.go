@@ -41,7 +41,7 @@ func TestEachTableGetsTheWarningsOfItsQuery(t *testing.T) {
 	for _, name := range []string{"first", "second"} {
 		a.s.notices = ""
 		a.create(name+"_ages", "SELECT id, current_date - due AS age FROM orders", "")
-		if !strings.Contains(a.s.notices, "do not change as time passes") {
+		if !strings.Contains(a.s.notices, "is joined with the clock") {
 			t.Errorf("the %s table has the notices %q", name, a.s.notices)
 		}
 	}
