@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/node/programs"
+	"github.com/weirstream/weir/scheduler"
 )
 
 // programUses lists the uploaded programs and files of jobs. The executables of a program for other platforms go with it.
@@ -19,8 +20,11 @@ func programUses(jobs []metadata.Job) (all Uses) {
 	return all
 }
 
-// neededBy reports whether a job may need its program again: while it runs, and as long as there are savepoints to resume from.
-func neededBy(j *metadata.Job) bool { return j.Ended == 0 || len(j.Savepoints) > 0 }
+// neededBy reports whether a job may need its program again: while it runs, and as long as there is state to resume from.
+func neededBy(j *metadata.Job) bool {
+	resumable := len(j.Checkpoints) > 0 && j.State != scheduler.Finished.String() && KeepsCheckpoints(*j)
+	return j.Ended == 0 || len(j.Savepoints) > 0 || resumable
+}
 
 // programs lists the uploads that backups, open changes and the jobs that match need. With an error, the list is incomplete.
 func (o *Owners) programs(match func(*metadata.Job) bool) (Uses, error) {
