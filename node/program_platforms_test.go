@@ -50,8 +50,8 @@ func TestProgramForTwoPlatforms(t *testing.T) {
 	if workers := workersOf(a, b); len(workers) != 2 {
 		t.Errorf("workers %v, want one on each node", workers)
 	}
-	code, id, errOut := node(t, nil, "run", os.Args[0], "numbers", "--also", also, "--detached", "--param", "output="+t.TempDir(), "--param", "count="+endless,
-		"-D", deletesOnCancel, "--data-dir", a.dir)
+	code, id, errOut := node(t, nil, "run", os.Args[0], "numbers", "--also", also, "--detached", "--param", "output="+t.TempDir(),
+		"--param", "count="+endless, "-D", deletesOnCancel, "--data-dir", a.dir)
 	all, err := c.Executables(t.Context())
 	if code != 0 || err != nil || len(all) != 2 {
 		t.Fatalf("status %d: %s; %+v %v", code, errOut, all, err)
