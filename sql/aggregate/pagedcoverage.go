@@ -40,7 +40,7 @@ func (c *Coverage) Attach(t Tree) { c.paged.tree = t }
 // Detach undoes Attach.
 func (c *Coverage) Detach() { c.paged.tree = nil }
 
-// runsPrefix is what the keys of a value's runs begin with.
+// runsPrefix returns the common prefix of the keys of a value's runs.
 func runsPrefix(value []byte) string {
 	return string(append(binary.AppendUvarint(make([]byte, 0, len(value)+binary.MaxVarintLen32), uint64(len(value))), value...))
 }
