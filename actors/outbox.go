@@ -59,8 +59,9 @@ type channel struct {
 
 	queue      []flow.Element // waits for credit; bounded by what one turn can produce
 	free       chan *flow.Frame
-	spare      []*flow.Frame // frames whose batch is in use again; the producer's own
-	remote     bool          // leads to another process, over link once that is open
+	release    func(flow.Batch) // is called before a batch enters free; may be nil
+	spare      []*flow.Frame    // frames whose batch is in use again; the producer's own
+	remote     bool             // leads to another process, over link once that is open
 	link       Link
 	opened     atomic.Bool       // link has had its first credit
 	toldBehind bool              // what link was told last
@@ -206,6 +207,13 @@ func (e *edge) Empty(i int) flow.Batch {
 	}
 }
 
+// ReleaseWith implements operators.ReleasingShipper.
+func (e *edge) ReleaseWith(release func(flow.Batch)) {
+	for _, c := range e.channels {
+		c.release = release
+	}
+}
+
 // FrameRows implements operators.Limits.
 func (e *edge) FrameRows(i int) int {
 	c := e.channels[i]
@@ -307,6 +315,14 @@ func (c *channel) transmitRemote(e flow.Element, overdraft bool) {
 	}
 	f := c.frame()
 	f.Element = e
+	c.keep(f)
+}
+
+// keep offers the batch of a frame that was consumed to the producer.
+func (c *channel) keep(f *flow.Frame) {
+	if c.release != nil {
+		c.release(f.Element.(flow.Batch))
+	}
 	select {
 	case c.free <- f:
 	default:
@@ -359,10 +375,7 @@ func (c *channel) Behind() bool { return c.outbox.behind.Load() }
 // Recycle implements flow.Origin.
 func (c *channel) Recycle(f *flow.Frame) {
 	if _, ok := f.Element.(flow.Batch); ok && !c.mayBeLarge(f.Seq) {
-		select {
-		case c.free <- f:
-		default:
-		}
+		c.keep(f)
 	}
 	c.grant(1)
 }

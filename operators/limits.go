@@ -27,6 +27,13 @@ type LargeFrameShipper interface {
 	ShipLarge(channel int, b flow.Batch, bytes int)
 }
 
+// ReleasingShipper is implemented by a Shipper that can say when a consumer is done with a batch. Shipper.Empty says that only when the
+// producer needs another one, which an idle producer never does.
+type ReleasingShipper interface {
+	// ReleaseWith sets a function that is called, on any goroutine, with each batch that Empty may return next. It must precede Ship.
+	ReleaseWith(release func(flow.Batch))
+}
+
 // Limits of a turn. A firing of a million keys is cut into turns, so that the subtask looks at its mailbox in between.
 const (
 	// firingBudget is how many results, or entries of a table merged, one call may bring.

@@ -25,7 +25,7 @@
 //   - calc.go filters and projects. guard.go evaluates the expressions of any operator: it isolates a row that fails, and
 //     splits a batch whose results are too large. guardretract.go counts the errors of a materialized table.
 //   - exchange.go has Out, the output of each operator, which partitions batches by key. combiner.go pre-aggregates frequent
-//     keys there, and largeframes.go reports the size of frames with wide rows.
+//     keys there, largeframes.go reports the size of frames with wide rows, and vectors.go has the memory of the batches in flight.
 //   - scan.go, sharedscan.go and values.go are sources.
 //     scansplit.go generates the watermarks of a source. watermarkassigner.go
 //     generates watermarks downstream of a source, and watermarkdelay.go holds them back.

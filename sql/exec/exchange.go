@@ -148,7 +148,7 @@ type partitioner struct {
 	flushAtRows                   int // the value of unflushedRows at which it is flushed
 
 	outgoing column.Batch   // the copy of the piece that is being sent
-	free     []column.Batch // batches for reuse, which their consumers are done with
+	free     []column.Batch // batches for reuse, without vectors
 }
 
 // routeByHash prepares s to send each row to the channel that owns the row's key group.
@@ -168,6 +168,9 @@ func (s *partitioner) routeByHash(route *Route, maxParallelism int) {
 func (s *partitioner) shipperFor(spec operators.PartitionSpec) operators.Shipper {
 	if spec.Strategy == operators.Broadcast {
 		return s.sizingShipper
+	}
+	if ship, ok := s.Shipper.(operators.ReleasingShipper); ok {
+		ship.ReleaseWith(releaseFrame)
 	}
 	return s
 }
@@ -312,7 +315,7 @@ func (s *partitioner) sendCopy(b *column.Batch, rows []int32, t flow.Time) {
 	}
 	last := len(s.free) - 1
 	s.outgoing, s.free = s.free[last], s.free[:last]
-	rowdata.CopyRows(&s.outgoing, b, s.form, rows)
+	copyRows(&s.outgoing, b, s.form, rows)
 	if s.route != nil {
 		s.lastTextBytes[s.target] = 0
 		for k := range s.outgoing.Columns {
@@ -332,27 +335,14 @@ func (s *partitioner) Empty(channel int) flow.Batch {
 	if r, ok := frame.(*flow.Records[column.Batch]); ok {
 		carried := r.Values[:cap(r.Values)]
 		for i := 0; i < len(carried) && carried[i].N > 0; i++ {
+			releaseVectors(&carried[i]) // unless the Shipper has done that
 			if len(s.free) < freePerChannel*max(1, len(s.rowsByChannel)) {
 				s.free = append(s.free, carried[i])
-				releaseWideTexts(&carried[i])
 			}
 			carried[i] = column.Batch{}
 		}
 	}
 	return frame
-}
-
-// releaseWideTexts drops the references of a free batch to large strings, because no memory budget counts them.
-// Clearing small strings would cost more than it saves.
-func releaseWideTexts(b *column.Batch) {
-	const wide = 256 // bytes per row
-	if b.TextBytesPerRow() < wide {
-		return
-	}
-	for k := range b.Columns {
-		texts := b.Columns[k].Texts
-		clear(texts[:cap(texts)])
-	}
 }
 
 // updateEnd returns n, or n+1 if a cut after n rows would separate the two rows of an update.
@@ -377,51 +367,6 @@ func rowBytes(b *column.Batch, form rowdata.Form, rows []int32) int {
 		}
 	}
 	return bytes
-}
-
-// appendRows appends rows of b to out, and returns the bytes of their strings.
-func appendRows(out, b *column.Batch, form rowdata.Form, rows []int32) (bytes int) {
-	for k := range b.Columns {
-		to, from := &out.Columns[k], &b.Columns[k]
-		switch form[k] {
-		case types.Ints:
-			to.Ints = appendPicked(to.Ints, from.Ints, rows)
-		case types.Floats:
-			to.Floats = appendPicked(to.Floats, from.Floats, rows)
-		default:
-			to.Texts = appendPicked(to.Texts, from.Texts, rows)
-			bytes += textBytes(to.Texts[out.N:])
-		}
-		if from.Nulls == nil {
-			continue
-		}
-		for i, r := range rows {
-			if from.Null(int(r)) {
-				to.SetNull(out.N + i)
-			}
-		}
-	}
-	if b.Ops != nil && out.Ops == nil {
-		out.Ops = make([]operators.Op, out.N, out.N+len(rows)) // the earlier rows are inserts
-	}
-	if b.Ops != nil {
-		out.Ops = appendPicked(out.Ops, b.Ops, rows)
-	} else if out.Ops != nil {
-		out.Ops = append(out.Ops, make([]operators.Op, len(rows))...)
-	}
-	out.N += len(rows)
-	return bytes
-}
-
-// appendPicked appends the values of some rows.
-func appendPicked[T any](to, from []T, rows []int32) []T {
-	n := len(to)
-	to = slices.Grow(to, len(rows))[:n+len(rows)]
-	added := to[n:][:len(rows)]
-	for i, r := range rows {
-		added[i] = from[r]
-	}
-	return to
 }
 
 func textBytes(texts []string) (n int) {

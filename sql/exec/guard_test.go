@@ -61,7 +61,7 @@ func parts(spec opspec.CalcSpec, b *column.Batch) (ids [][]int64) {
 	ctx := &operators.Context{Counters: &operators.Counters{}}
 	ctx.Counters.Rejected.Store(1) // so that nothing is logged
 	GuardCalc(&spec, opspec.NewRuntime(ctx), func(out *column.Batch) {
-		ids = append(ids, appendPicked(nil, out.Columns[0].Ints, rowdata.RowsOf(out)))
+		ids = append(ids, pickLast(make([]int64, out.RowCount()), out.Columns[0].Ints, rowdata.RowsOf(out)))
 	}).Run(b)
 	return ids
 }
