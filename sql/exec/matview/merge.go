@@ -35,7 +35,7 @@ func (m *merger) take(c opstate.NetChange) bool {
 
 func (m *merger) isFull() bool { return m.changes.Bytes() >= maxMergedBytes }
 
-// release publishes the net changes, in the order in which they began.
+// release publishes the net changes, in the order in which their keys first changed.
 func (m *merger) release(publish func(opstate.NetChange)) {
 	const maxExtra = 1 << 20
 	published := 0

@@ -2,9 +2,9 @@ package matview
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/slicepool"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -36,17 +36,14 @@ type Tracker struct {
 	nextStep  flow.Time
 
 	round   uint64
-	touched []touchedKey
-	seen    map[string]int // the place of each key in touched
-	size    int64          // of touched
-	fresh   int            // the touched keys that had no row
-	loads   bool           // a round has ended with loadedKeys since the last checkpoint
+	touched opstate.KeyNumbers
+	before  []storedRow // the rows of the touched keys at their first Touch
+	size    int64       // of touched
+	fresh   int         // the touched keys that had no row
+	loads   bool        // a round has ended with loadedKeys since the last checkpoint
 }
 
-type touchedKey struct {
-	key    string
-	before storedRow
-}
+var spareRows slicepool.Pool[storedRow]
 
 // OpenTracker opens the log and the indexes of a table, and starts to build those that were not restored. rowOf returns the packed
 // row of an entry, and its copies.
@@ -64,8 +61,8 @@ func OpenTracker[V any](ctx *operators.Context, spec opspec.SinkSpec, table *ops
 
 // settled returns the row of a key as the log and the indexes know it.
 func (t *Tracker) settled(key string) storedRow {
-	if i, seen := t.seen[key]; seen {
-		return t.touched[i].before
+	if i, seen := t.touched.Find(key); seen {
+		return t.before[i]
 	}
 	return t.current(key)
 }
@@ -129,11 +126,9 @@ func (t *Tracker) Round() uint64 {
 
 // Touch notes the packed row of a key, and its copies, before they may change. It copies both strings.
 func (t *Tracker) Touch(key, row string, copies int64) {
-	if _, seen := t.seen[key]; seen {
+	i, added := t.touched.Add(key)
+	if !added {
 		return
-	}
-	if t.seen == nil {
-		t.seen = map[string]int{}
 	}
 	if len(t.builds) > 0 {
 		t.changed.add(key)
@@ -142,8 +137,8 @@ func (t *Tracker) Touch(key, row string, copies int64) {
 	if copies == 0 {
 		t.fresh++
 	}
-	key, before.row = strings.Clone(key), strings.Clone(before.row)
-	t.seen[key], t.touched = len(t.touched), append(t.touched, touchedKey{key, before})
+	t.before = spareRows.Extend(t.before, 1)
+	t.before[i] = storedRow{t.touched.Copy(before.row), before.copies}
 	t.size += int64(len(key) + len(before.row) + entryOverhead)
 }
 
@@ -160,18 +155,18 @@ func (t *Tracker) EndBatch() {
 }
 
 // takesInserts reports whether a batch in which no key has a row yet may skip Touch, and pass its rows to log.add instead.
-func (t *Tracker) takesInserts() bool { return t.loads && len(t.touched) == 0 }
+func (t *Tracker) takesInserts() bool { return t.loads && len(t.before) == 0 }
 
 // loading reports whether the round has loadedKeys. An index prefers long rounds, in which its pages take more keys at once.
 func (t *Tracker) loading() bool {
 	const oldShare = 8
-	return t.indexes == nil && t.fresh >= loadedKeys && len(t.touched)-t.fresh <= t.fresh/oldShare
+	return t.indexes == nil && t.fresh >= loadedKeys && len(t.before)-t.fresh <= t.fresh/oldShare
 }
 
 // drain passes the changes of the touched keys on, and begins a new round.
 func (t *Tracker) drain() {
-	for i := 0; i < len(t.touched) && t.Round() != 0; i++ {
-		key, before := t.touched[i].key, t.touched[i].before
+	for i := 0; i < len(t.before) && t.Round() != 0; i++ {
+		key, before := t.touched.Key(i), t.before[i]
 		after := t.current(key)
 		if after != before {
 			t.log.add(before, after)
@@ -188,12 +183,10 @@ func (t *Tracker) drain() {
 	for _, x := range t.indexes {
 		x.flush(0)
 	}
-	clear(t.touched)
-	clear(t.seen)
-	t.round, t.touched, t.size, t.fresh = t.round+1, t.touched[:0], 0, 0
-	if cap(t.touched) > 2*loadedKeys {
-		t.touched, t.seen = nil, nil
-	}
+	t.touched.Reset()
+	clear(t.before)
+	spareRows.Put(t.before)
+	t.round, t.before, t.size, t.fresh = t.round+1, nil, 0, 0
 }
 
 // Seal must precede the snapshot of the operator's keyed state.
@@ -203,7 +196,7 @@ func (t *Tracker) Seal(b flow.Barrier) {
 	}
 	if t.log != nil {
 		t.drain()
-		t.touched, t.seen, t.loads = nil, nil, false // an idle table keeps no memory
+		t.loads = false
 		t.log.seal(b.Checkpoint)
 	}
 }

@@ -9,7 +9,8 @@
 //
 // TTL (ttl.go) expires idle keys in processing time. keyrows.go is a value with several rows of a key, each of which can
 // expire. trace.go shows a key's state in a trace. pagekey.go keeps the pages of a large key in its key group. costlykey.go
-// reports a key whose changes read many rows. netchanges.go merges the changes that an operator holds back until a barrier.
+// reports a key whose changes read many rows. netchanges.go merges the changes that an operator holds back until a barrier, and
+// keynumbers.go is its hash table.
 //
 // Terms: a packed key or row has its columns encoded in one string (package rowdata). To visit a key is to call the operator
 // with the key's value because a timer is due. The access time of a key is the processing time of its last row, and a stamp is

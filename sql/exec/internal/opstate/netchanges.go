@@ -1,6 +1,6 @@
 package opstate
 
-import "strings"
+import "github.com/weirstream/weir/internal/slicepool"
 
 // NetChange has the packed rows of a key before and after some changes. An empty string stands for no row.
 type NetChange struct{ Key, Before, After string }
@@ -8,56 +8,67 @@ type NetChange struct{ Key, Before, After string }
 // Rows returns how many rows of a changelog c takes.
 func (c NetChange) Rows() int { return min(len(c.Before), 1) + min(len(c.After), 1) }
 
-// netChangeBytes is the size of a NetChange, and netKeyBytes about the overhead of its strings and of its entry in a map.
-const netChangeBytes, netKeyBytes = 48, 64
-
-func (c NetChange) size() int { return len(c.Key) + len(c.Before) + len(c.After) + netKeyBytes }
+// netKeyBytes is about the memory that NetChanges takes for a key, beside the bytes of its strings.
+const netKeyBytes = 96
 
 // NetChanges merges the changes that an operator holds back into one for each key. It is no keyed state, so the operator must empty it
 // before each snapshot. The zero value is empty.
 type NetChanges struct {
-	changes []NetChange    // zero where they have cancelled out
-	at      map[string]int // the indexes of the others, by key
-	bytes   int
+	keys  KeyNumbers
+	rows  []netRows // by the number of the key; zero where the changes have cancelled out
+	bytes int
 }
+
+type netRows struct{ before, after string }
+
+var spareNetRows slicepool.Pool[netRows]
 
 // Bytes estimates the memory that the changes take.
 func (n *NetChanges) Bytes() int { return n.bytes }
 
 // Add merges a change with the earlier ones of its key. It keeps c.After, and copies the other strings.
 func (n *NetChanges) Add(c NetChange) {
-	i, isHeld := n.at[c.Key]
-	if !isHeld {
-		if n.at == nil {
-			n.at = map[string]int{}
-		}
-		c.Key, c.Before = strings.Clone(c.Key), strings.Clone(c.Before)
-		n.at[c.Key], n.changes, n.bytes = len(n.changes), append(n.changes, c), n.bytes+c.size()+netChangeBytes
-		return
+	i, added := n.keys.Add(c.Key)
+	if added {
+		n.rows, n.bytes = spareNetRows.Extend(n.rows, 1), n.bytes+len(c.Key)+netKeyBytes
+		n.rows[i] = netRows{}
 	}
-	held := &n.changes[i]
-	n.bytes, held.After = n.bytes+len(c.After)-len(held.After), c.After
-	if held.Before == held.After {
-		n.Take(c.Key)
+	held := &n.rows[i]
+	switch {
+	case *held != netRows{}:
+	case c.Before == c.Key: // as in a table without a key
+		held.before = n.keys.Key(i)
+	default:
+		held.before, n.bytes = n.keys.Copy(c.Before), n.bytes+len(c.Before)
+	}
+	n.bytes, held.after = n.bytes+len(c.After)-len(held.after), c.After
+	if held.before == held.after {
+		n.take(i)
 	}
 }
 
 // Take removes the change of a key. The result has no rows if there is none.
-func (n *NetChanges) Take(key string) (c NetChange) {
-	if i, isHeld := n.at[key]; isHeld {
-		delete(n.at, key)
-		c, n.changes[i] = n.changes[i], NetChange{}
-		n.bytes -= c.size()
+func (n *NetChanges) Take(key string) NetChange {
+	if i, found := n.keys.Find(key); found {
+		return n.take(i)
 	}
+	return NetChange{}
+}
+
+func (n *NetChanges) take(i int) NetChange {
+	c := NetChange{n.keys.Key(i), n.rows[i].before, n.rows[i].after}
+	n.rows[i], n.bytes = netRows{}, n.bytes-len(c.After)
 	return c
 }
 
-// Release removes all changes, and passes them to emit in the order in which they began.
+// Release removes all changes, and passes them to emit in the order in which their keys first changed.
 func (n *NetChanges) Release(emit func(NetChange)) {
-	for _, c := range n.changes {
-		if c.Rows() > 0 {
+	for i := range n.rows {
+		if c := n.take(i); c.Rows() > 0 {
 			emit(c)
 		}
 	}
-	*n = NetChanges{}
+	n.keys.Reset()
+	spareNetRows.Put(n.rows)
+	n.rows, n.bytes = nil, 0
 }
