@@ -34,6 +34,8 @@ type rowMaker struct {
 	values  [][]byte
 	builder BatchBuilder // nil if each row is an event
 
+	lastEvents int // how many the previous page had
+
 	// These describe the batch that is being built.
 	built, builtBytes int
 	key               [][]byte // of its last row
@@ -100,6 +102,9 @@ func (p *SnapshotPage) build(values [][]byte) bool {
 func (p *SnapshotPage) addEvent(row []*string) {
 	p.endBatch()
 	p.Rows, p.Bytes = p.Rows+1, p.Bytes+RowBytes(row)
+	if len(p.events) == cap(p.events) { // append grows by a quarter, which would make four times the page's size in garbage
+		p.events = slices.Grow(p.events, max(len(p.events), p.lastEvents))
+	}
 	p.events = append(p.events, Item{Kind: EventRead, Row: row, From: p.from})
 }
 
@@ -120,6 +125,7 @@ func (p *SnapshotPage) endBatch() {
 
 func (p *SnapshotPage) finish() {
 	p.endBatch()
+	p.lastEvents = len(p.events)
 	if p.Cut != nil {
 		p.last = p.Cut
 	} else if len(p.events) > 0 {
