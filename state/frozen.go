@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 )
 
 // EntriesFormat names what Frozen writes and Table.Load reads.
@@ -91,6 +92,9 @@ func (f *frozenRows) writeShard(w *SnapshotWriter, sec Section, head []byte) (er
 	body, shard := newBodies(w, sec, head), sec.KeyGroup-f.from
 	defer func() { w.Recycle(body.buf) }()
 	f.shards[shard].live.all(func(r uint32) bool {
+		if f.row.referrer >= 0 && f.shards[shard].live.has(r+rowsAhead) {
+			f.prefetch(shard, r+rowsAhead)
+		}
 		body.buf, err = f.appendEntry(body.buf, shard, r)
 		if err == nil {
 			err = body.added()
@@ -172,6 +176,23 @@ func (t *shard) freeze() frozenShard {
 }
 
 func (f *frozenRows) at(shard int, r uint32) unsafe.Pointer { return f.shards[shard].At(r) }
+
+// rowsAhead is how many rows before its encoding a row is prefetched.
+const rowsAhead = 8
+
+// prefetch loads what encoding a row reads outside of it. Values were allocated in the order of their arrival, so those of one shard lie
+// far apart.
+func (f *frozenRows) prefetch(shard int, r uint32) {
+	const valueBytes = 64
+	t := &f.shards[shard]
+	e := t.At(r)
+	if f.row.referrer >= 0 {
+		prefetch.Bytes(*(*unsafe.Pointer)(unsafe.Add(e, f.row.referrer)), valueBytes)
+	}
+	if !f.keys.inline {
+		prefetch.Slice(refBytes(t.chunks, *f.row.refOf(e)))
+	}
+}
 
 // key is the key of a row, which may lie in scratch.
 func (f *frozenRows) key(shard int, r uint32, scratch unsafe.Pointer) unsafe.Pointer {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/prefetch"
 )
 
 // A row in memory is unsaved while the disk lacks its value: it is dirty, or a checkpoint is saving it. An incremental checkpoint has the table's runs and
@@ -222,6 +223,10 @@ func uploadRows(w *SnapshotWriter, to DiskUpload, prefix []byte, rows *frozenRow
 		sortByHash(order, hash)
 		for i, x := range order {
 			w.Row(i)
+			if i+2*rowsAhead < len(order) {
+				prefetch.Bytes(rows.at(shard, uint32(order[i+2*rowsAhead])), rows.row.Size)
+				rows.prefetch(shard, uint32(order[i+rowsAhead]))
+			}
 			r, ok := uint32(x), false
 			if key, err = rows.appendKey(appendHash(key[:hashAt], hash(r)), shard, r); err == nil {
 				value, ok, err = encode(value[:0], shard, r)

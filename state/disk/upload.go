@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk/internal/packing"
 )
@@ -28,7 +29,8 @@ type upload struct {
 
 type frozenTree struct {
 	spans   []span
-	buffers []buffer // newer than all runs of spans
+	buffers []buffer       // newer than all runs of spans
+	refs    []*packing.Ref // of those runs, from Seal on
 }
 
 type freshRun struct {
@@ -160,11 +162,13 @@ func (u *upload) Seal() (refs []*packing.Ref, err error) {
 			return nil, err
 		}
 		refs = slices.Grow(refs, t.runs())
+		first := len(refs)
 		for _, s := range t.spans {
 			for _, r := range s.runs {
 				refs = append(refs, r.stored)
 			}
 		}
+		t.refs = refs[first:]
 	}
 	return refs, nil
 }
@@ -234,16 +238,20 @@ const extentBytes = 16
 
 // draft places all runs. A large table has tens of thousands, so it allocates nothing for those that stay where they are.
 func (t *frozenTree) draft(w *packing.Writer) (d draft) {
-	b := make([]byte, 0, extentBytes*(t.runs()+len(t.spans)))
-	for _, s := range t.spans {
+	const spansAhead = 4
+	b, refs := make([]byte, 0, extentBytes*(len(t.refs)+len(t.spans))), t.refs
+	for i, s := range t.spans {
+		prefetch.Slice(t.spans[min(i+spansAhead, len(t.spans)-1)].from)
 		b = appendSpan(b, s.from, len(s.runs))
-		for _, r := range s.runs {
-			if e, isNew := w.Place(r.stored); isNew {
-				d.added = append(d.added, addedRun{r, e, len(b)})
+		for k := range s.runs {
+			packing.Prefetch(refs[k:])
+			if e, isNew := w.Place(refs[k]); isNew {
+				d.added = append(d.added, addedRun{s.runs[k], e, len(b)})
 			} else {
 				b = appendExtent(b, e)
 			}
 		}
+		refs = refs[len(s.runs):]
 	}
 	d.directory = b
 	return d

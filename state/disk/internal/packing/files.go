@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/state"
 )
 
@@ -39,6 +40,15 @@ type Ref struct{ at atomic.Pointer[location] }
 
 // Uploaded reports whether a checkpoint has the run.
 func (r *Ref) Uploaded() bool { return r.at.Load() != nil }
+
+// Prefetch speeds up a pass over many runs, whose Refs lie far apart in memory. Call it for each, with the Refs from that one on.
+func Prefetch(rest []*Ref) {
+	const ahead = 8
+	if len(rest) > 2*ahead {
+		prefetch.Value(rest[2*ahead])
+		prefetch.Value(rest[ahead].at.Load())
+	}
+}
 
 // Restored is the files that a subtask was restored from. The zero value is ready for use.
 type Restored struct {

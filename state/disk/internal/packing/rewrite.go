@@ -62,7 +62,8 @@ type fileUse struct {
 
 func usesOf(runs []*Ref) map[*sharedFile]*fileUse {
 	files := map[*sharedFile]*fileUse{}
-	for _, r := range runs {
+	for i, r := range runs {
+		Prefetch(runs[i:])
 		if at := r.at.Load(); at != nil {
 			use := files[at.in]
 			if use == nil {
