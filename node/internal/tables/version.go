@@ -76,7 +76,7 @@ func (v *version) narrowed(send func(web.TableMessage) error) func(web.TableMess
 type loader struct {
 	*Reader
 	tables    *catalog.Parsed
-	manifests *sync.Map           // by their locations
+	manifests *sync.Map           // of *loadedManifest, by their locations
 	beneath   map[string]*version // by table and location; nil for one that cannot be loaded, or is being loaded
 }
 
@@ -152,14 +152,17 @@ func (l *loader) version(e *catalog.Entry, at string) (_ *version, err error) {
 	}
 	v.Location = cmp.Or(at, v.Location)
 	var manifest *checkpoint.Manifest
+	var progress [][]cdcprogress.Progress
 	if v.Location != "" && !m.External {
-		if manifest, err = l.open(v, m); err != nil {
+		loaded, err := l.open(v, m)
+		if err != nil {
 			return nil, err
 		}
+		manifest, progress = loaded.Manifest, loaded.progress
 	}
 	l.noteJob(v, e, manifest)
 	if !m.External {
-		v.noteSources(e, member, manifest)
+		v.noteSources(e, member, manifest, progress)
 	}
 	if err := l.noteBackfills(v, e, member, manifest); err != nil {
 		return nil, err
@@ -200,13 +203,23 @@ func sizeOf(v *checkpoint.VertexState) (size int64) {
 	return size
 }
 
+// loadedManifest is what all tables of a job need of its checkpoint.
+type loadedManifest struct {
+	*checkpoint.Manifest
+	progress [][]cdcprogress.Progress // of the splits of each of its Sources
+}
+
 // open finds the vertex of a table in its checkpoint.
-func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint.Manifest, err error) {
+func (l *loader) open(v *version, m *catalog.Materialized) (manifest *loadedManifest, err error) {
 	known, _ := l.manifests.Load(v.Location)
-	manifest, _ = known.(*checkpoint.Manifest)
+	manifest, _ = known.(*loadedManifest)
 	if manifest == nil {
-		if manifest, err = checkpoint.LoadAt(l.store, v.Location); err != nil {
+		manifest = new(loadedManifest)
+		if manifest.Manifest, err = checkpoint.LoadAt(l.store, v.Location); err != nil {
 			return nil, v.lost(err)
+		}
+		for _, s := range manifest.Sources {
+			manifest.progress = append(manifest.progress, progressOf(s))
 		}
 		l.manifests.Store(v.Location, manifest)
 	}
@@ -216,7 +229,7 @@ func (l *loader) open(v *version, m *catalog.Materialized) (manifest *checkpoint
 	if v.vertex == nil && m.Dataflow == nil {
 		return nil, errNotKept(v.Job, v.table)
 	}
-	return manifest, checkComplete(manifest)
+	return manifest, checkComplete(manifest.Manifest)
 }
 
 // noteJob adds the deadlines that follow from the state of a table's job. manifest may be nil.
@@ -249,7 +262,7 @@ func (l *loader) noteJob(v *version, e *catalog.Entry, manifest *checkpoint.Mani
 }
 
 // noteSources says whether the table is complete in a checkpoint, which may be nil, and whether a source is stalled (I3).
-func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest *checkpoint.Manifest) {
+func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest *checkpoint.Manifest, progress [][]cdcprogress.Progress) {
 	switch {
 	case v.vertex == nil:
 		v.Filling = fmt.Sprintf("job %s has not completed a checkpoint with its rows", v.Job)
@@ -262,13 +275,13 @@ func (v *version) noteSources(e *catalog.Entry, member *catalog.Member, manifest
 			v.Filling = why
 		}
 	}
-	for _, s := range manifest.Sources {
+	for i, s := range manifest.Sources {
 		scope := scopeOf(s.UID)
 		captured := slices.ContainsFunc(e.Materialized.Inputs, func(in catalog.Input) bool { return in.Capture != "" && in.Capture == scope })
 		if !captured && scope != member.Scope {
 			continue
 		}
-		splits := progressOf(s)
+		splits := progress[i]
 		if len(splits) == 0 && (captured || slices.Contains(undiscovered, string(s.Enumerator))) {
 			v.Filling = "its source has not started"
 		}
