@@ -249,6 +249,14 @@ var sqlStates = []Format{
 		Fixture: Fixture{"sql/exec/window", "spans1.snapshot", "TestStoredSpansAreRestored"},
 	},
 	{
+		What: "the values of a large key's aggregates in `SESSION` or in processing time", Names: "panevalues1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/window", "pagedpanes.snapshot", "TestStoredPanePagesAreRestored"},
+	},
+	{
+		What: "the rows of a large key in `SESSION`", Names: "sessionrows1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/window", "sessionrows1.snapshot", "TestStoredSessionPagesAreRestored"},
+	},
+	{
 		What: "a large key of a Top-N with a time to live", Version: "`rank2` with pages", Since: "0.6",
 		Fixture: Fixture{"sql/exec/rank", "stampedtail.snapshot", "TestAStoredTailWithStampsIsRestored"}, Marker: "rank.pages",
 	},

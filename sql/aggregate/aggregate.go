@@ -94,6 +94,8 @@ type Function struct {
 	// NewCounts is set if the accumulator counts each value, and needs only some of those counts at a time.
 	NewCounts func() Counts
 	Counting  Counting
+	// Unordered is set for a DISTINCT whose result does not depend on the order of its values, apart from rounding.
+	Unordered bool
 	// Pageable is set if the accumulator implements that interface, and converts a pointer to it.
 	Pageable func(acc unsafe.Pointer) Pageable
 	// Conflict is set if the accumulator can have rows that are an error together, of which one may be about to be retracted. It
@@ -299,6 +301,7 @@ func Bind(c Call) (*Function, error) {
 	}
 	d := distinct(c, f)
 	d.describeDistinct(c, f)
+	d.Unordered = c.Rounds() || slices.Contains([]string{"COUNT", "APPROX_COUNT_DISTINCT", "SUM", "$SUM0", "AVG", "PERCENTILE"}, c.Name)
 	if f.Scan != nil {
 		d.Scan = d.scan
 	}

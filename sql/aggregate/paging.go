@@ -21,7 +21,7 @@ type Tree interface {
 }
 
 // Pageable is an accumulator that can keep all its values in a Tree. While it does, it takes rows only between Attach and Detach, and
-// cannot be merged. Its result is always available.
+// cannot be merged unless it is a Combiner. Its result is always available.
 type Pageable interface {
 	// Size returns the number of values, and whether they are in a tree.
 	Size() (n int, paged bool)
@@ -39,6 +39,14 @@ type Postponer interface {
 	Postpone(to *Backlog)
 	// Apply adds the rows of a backlog.
 	Apply(b *Backlog)
+}
+
+// Combiner is a Pageable into which one that is not paged can be merged while it is attached. So a paged one can be merged in parts.
+type Combiner interface {
+	Pageable
+	Postponer
+	// Put adds an entry of a tree to an accumulator that is not paged. like is any accumulator of the same call that has values.
+	Put(like Combiner, key string, n int64)
 }
 
 // Backlog has the rows that a Postponer has yet to add.

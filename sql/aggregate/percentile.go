@@ -216,6 +216,13 @@ func (a *percentile) PageIn(t Tree) {
 	}
 }
 
+func (a *percentile) Put(like Combiner, key string, n int64) {
+	if a.Counts == nil {
+		a.Counts, a.Shares = map[int64]int64{}, like.(*percentile).Shares
+	}
+	a.add(intAt(key), n)
+}
+
 func (a *percentile) Attach(t Tree) { a.index = &numberIndex{tree: t} }
 
 func (a *percentile) Postpone(to *Backlog) { a.index.backlog = to }

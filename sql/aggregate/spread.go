@@ -147,12 +147,14 @@ func bindPercentile(c Call) (*Function, error) {
 		}
 		a.add(ordered(get(args[0], r)), n)
 	}, merge: func(a, other *percentile) {
-		a.index = nil
+		if a.paged == nil {
+			a.index = nil
+		}
 		if a.Counts == nil && other.Counts != nil { // one that has had only NULLs does not know the shares
 			a.Counts, a.Shares = map[int64]int64{}, other.Shares
 		}
 		for v, n := range other.Counts {
-			addCount(a.Counts, v, n)
+			a.add(v, n)
 		}
 	}, value: func(a *percentile) types.Value {
 		if n, _ := a.Size(); n == 0 {

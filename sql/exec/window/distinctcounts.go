@@ -142,11 +142,9 @@ func (c *distinctCounts) encode(buf []byte, v *keyPanes) []byte {
 
 // decode reads what encode has written. New coverages start empty. It drops those that the query no longer has, unless they have a tree.
 func (c *distinctCounts) decode(d *rowdata.Decoder, v *keyPanes) {
-	peek := *d
-	if peek.Int() != countsMarker {
+	if !readMarker(d, countsMarker) {
 		return
 	}
-	d.Int()
 	restored := make([]bool, len(c.specs))
 	for range d.Count() {
 		var coverage aggregate.Coverage

@@ -21,6 +21,9 @@
 // hop.go keeps the newest panes in a write buffer. distinctcounts.go computes COUNT(DISTINCT) from the range of windows that
 // contain each value, since merging sets for each window would be slow. pagedcounts.go moves those of a large key to pages.
 //
+// pagedpanes.go moves the values that the other aggregates of a large key keep to pages, and pagedmerge.go merges such panes.
+// pagedsessions.go does both for the rows of sessions.go.
+//
 // Window bounds are in milliseconds of local time: the time in the window's zone, read as if it were UTC. Timers and
 // watermarks are in epoch time, to which opspec.WindowSpec.LastTime converts. Timestamp columns are in microseconds.
 //

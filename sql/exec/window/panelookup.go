@@ -62,7 +62,11 @@ func (o *paneAggregate) sessionPane(key string, v *keyPanes, start int64) *pane 
 	p.start, p.end = min(p.start, start), max(p.end, end)
 	if at+1 < len(v.all) && v.all[at+1].start <= end { // the row closes the gap to the next session
 		o.flushRows() // collected rows may point to the accumulators that are merged away
-		o.aggs.Merge(p.accs, v.all[at+1].accs)
+		if o.pages.anyPaged(v.all[at : at+2]) {
+			o.pages.absorb(key, v, p.accs, v.all[at+1:at+2])
+		} else {
+			o.aggs.Merge(p.accs, v.all[at+1].accs)
+		}
 		p.end = v.all[at+1].end
 		v.all = slices.Delete(v.all, at+1, at+2)
 	}

@@ -55,6 +55,7 @@ type paneAggregate struct {
 	key    rowdata.Form
 	aggs   accum.Aggregator
 	counts distinctCounts
+	pages  panePages
 	table  *opstate.Table[keyPanes]
 	timers *opstate.Timers
 	fired  flow.Time // the windows up to this time have ended
@@ -114,6 +115,9 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	if o.spec.Partials {
 		o.aggs.AcceptPartials(o.spec.Types)
 	}
+	if err := o.pages.open(ctx, &o.aggs, o.window.Kind); err != nil {
+		return err
+	}
 	o.writer = groupstate.NewResultWriter(o.key, &o.aggs, &o.out)
 	o.table, err = groupstate.OpenTable(ctx, &o.aggs, o.codec())
 	if err != nil {
@@ -135,22 +139,35 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
-// codec encodes a key as the end of its next window, its distinct counts, and the bounds and accumulators of each pane.
+// codec encodes a key as the end of its next window, its distinct counts, and the bounds and accumulators of each pane. If some
+// pane is paged, pagedMarker precedes the panes, and each ends with the description of its ranges.
 func (o *paneAggregate) codec() opstate.Codec[keyPanes] {
 	return opstate.Codec[keyPanes]{
 		Name: "panes1:" + o.key.Fingerprint(),
 		Encode: func(buf []byte, v *keyPanes) []byte {
-			buf = rowdata.AppendInt(o.counts.encode(rowdata.AppendInt(buf, v.next), v), int64(len(v.all)))
+			buf = o.counts.encode(rowdata.AppendInt(buf, v.next), v)
+			paged := o.pages.anyPaged(v.all)
+			if paged {
+				buf = rowdata.AppendInt(buf, pagedMarker)
+			}
+			buf = rowdata.AppendInt(buf, int64(len(v.all)))
 			for _, p := range v.all {
 				buf = o.aggs.AppendParts(rowdata.AppendInt(rowdata.AppendInt(buf, p.start), p.end), p.accs)
+				if paged {
+					buf = o.pages.encode(buf, p.accs)
+				}
 			}
 			return buf
 		},
 		Decode: func(d *rowdata.Decoder, v *keyPanes) {
 			*v = keyPanes{next: d.Int()}
 			o.counts.decode(d, v)
-			for range d.Count() {
+			paged := readMarker(d, pagedMarker)
+			for i := range d.Count() {
 				v.all = append(v.all, pane{d.Int(), d.Int(), o.aggs.ReadParts(d)})
+				if paged {
+					o.pages.decode(d, v.all[i].accs)
+				}
 			}
 		},
 	}
@@ -193,6 +210,11 @@ func (o *paneAggregate) processRows(b *column.Batch, rows []int32) {
 		o.addEach(values, rows, times, ms)
 	}
 	o.countDistinct(values, rows, times)
+	if o.pages.limited {
+		for k, v := range values {
+			o.pages.review(o.batchKeys.Keys[k], v, int(o.batchKeys.Counts[k]))
+		}
+	}
 	o.table.RemoveEmpty((*keyPanes).empty)
 	o.scheduleWakeUp()
 }
@@ -202,7 +224,7 @@ func (o *paneAggregate) addToOnePane(values []*keyPanes, rows []int32, ms int64)
 	o.keyAccs = rowdata.Resize(o.keyAccs, len(values))
 	for k, v := range values {
 		p := o.paneOf(k, v, ms)
-		if p == nil { // late rows must be counted one by one
+		if p == nil || o.pages.isPaged(p.accs) { // late rows are counted one by one, and those of a paged pane prepared
 			o.addEach(values, rows, nil, ms)
 			return
 		}
@@ -228,12 +250,15 @@ func (o *paneAggregate) addEach(values []*keyPanes, rows []int32, times []int64,
 			ms = times[rows[i]] / microsPerMilli
 		}
 		p := o.paneOf(int(k), values[k], ms)
-		if p != nil {
-			o.rows = append(o.rows, rows[i])
-			o.accs = append(o.accs, p.accs)
-		} else {
+		if p == nil {
 			o.ctx.Counters.LateDropped.Add(o.aggs.Weight(o.input, rows[i]))
+			continue
 		}
+		if o.pages.isPaged(p.accs) {
+			o.pages.prepare(o.batchKeys.Keys[k], p.accs, rows[i])
+		}
+		o.rows = append(o.rows, rows[i])
+		o.accs = append(o.accs, p.accs)
 	}
 	o.flushRows()
 }
@@ -241,6 +266,9 @@ func (o *paneAggregate) addEach(values []*keyPanes, rows []int32, times []int64,
 // flushRows accumulates the rows that addEach has collected.
 func (o *paneAggregate) flushRows() {
 	o.aggs.Add(o.accs, o.input, o.rows, nil)
+	if len(o.pages.attachedPanes) > 0 {
+		o.pages.detach()
+	}
 	o.rows, o.accs = o.rows[:0], o.accs[:0]
 }
 
@@ -265,6 +293,7 @@ func (o *paneAggregate) fireTimers(now flow.Time) bool {
 		} else if v.all[0].end == v.next { // otherwise the session has grown since the timer was set
 			p := v.all[0]
 			o.writer.Add(key, p.accs, p.start*microsPerMilli, p.end*microsPerMilli, int64(t)*microsPerMilli)
+			o.pages.drop(key, p.accs)
 			v.dropFirst(1)
 		}
 		if !v.empty() {
@@ -286,13 +315,7 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 		n++
 	}
 	if n > 1 {
-		for _, p := range v.all[1:n] {
-			o.aggs.PrefetchGroup(p.accs)
-		}
-		accs = o.aggs.NewGroup()
-		for _, p := range v.all[:n] {
-			o.aggs.Merge(accs, p.accs)
-		}
+		accs = o.mergePanes(key, v, v.all[:n])
 	}
 	if o.divert != nil {
 		o.divert(key, accs)
@@ -306,8 +329,30 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 		v.all[0].accs = accs
 	}
 	if v.all[0].start < o.startOf(end+o.window.Step) {
+		o.pages.drop(key, v.all[0].accs)
 		v.dropFirst(1)
 	}
+}
+
+// mergePanes returns new accumulators with the rows of a window's panes. For CUMULATE, those must replace the panes.
+func (o *paneAggregate) mergePanes(key string, v *keyPanes, panes []pane) unsafe.Pointer {
+	for _, p := range panes[1:] {
+		o.aggs.PrefetchGroup(p.accs)
+	}
+	paged := o.pages.anyPaged(panes)
+	if paged && o.window.Kind != opspec.Cumulate {
+		return o.pages.union(key, v, panes)
+	}
+	accs := o.aggs.NewGroup()
+	if paged {
+		o.writer.Flush() // it may hold the first pane, as the result of the previous window
+		o.pages.absorb(key, v, accs, panes)
+		return accs
+	}
+	for _, p := range panes {
+		o.aggs.Merge(accs, p.accs)
+	}
+	return accs
 }
 
 // prefetchNewest prefetches the last pane of each key, which most rows belong to.
@@ -347,6 +392,7 @@ func (o *paneAggregate) Finish() bool { return true }
 // Snapshot implements operators.Operator.
 func (o *paneAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.counts.pages.sets.Checkpoint()
+	o.pages.sets.Checkpoint()
 	return groupstate.Snapshot(s, o.ctx, &o.out, &o.aggs, o.table)
 }
 

@@ -18,6 +18,23 @@ import (
 type openSessions struct {
 	all []session // sorted by time
 	due flow.Time // the time of the key's timer, if it has a session; at most the end of the first one
+
+	// These are derived from all, and are not stored.
+	bytes int   // of the rows in memory
+	rows  int32 // their number
+	paged bool  // some session is paged, or was since the key was read
+}
+
+// count adds n times a row to the size of the rows in memory.
+func (v *openSessions) count(l *rowstore.Layout, row rowstore.Row, n int) {
+	v.bytes += n * l.Bytes(row)
+	v.rows += int32(n)
+}
+
+func (v *openSessions) countAll(l *rowstore.Layout, rows *rowstore.List, n int) {
+	for i := range rows.Len() {
+		v.count(l, l.Row(rows, i), n)
+	}
 }
 
 // session holds rows that are at most one gap apart. It extends from the time of the first row to one gap after the
@@ -25,6 +42,7 @@ type openSessions struct {
 type session struct {
 	start, end int64        // in local time
 	rows       rowstore.Bag // a multiset, which gets an index for retractions when it is large
+	paged      *pagedRows   // nil unless earlier rows are in a tree
 }
 
 func (v *openSessions) empty() bool { return len(v.all) == 0 }
@@ -40,6 +58,7 @@ type sessionAssigner struct {
 	key    rowdata.Form
 	unit   int64 // units of the Rowtime column per millisecond
 	table  *opstate.Table[openSessions]
+	pages  rowPages
 	emit   *rowstore.Output
 	timers *opstate.Timers
 	wm     flow.Time // the current watermark
@@ -49,21 +68,36 @@ type sessionAssigner struct {
 	input     rowstore.List
 }
 
+// codec encodes a key as the time of its timer, and the bounds and rows of each session. If some session is paged, pagedMarker precedes
+// the sessions, and each ends with the description of its ranges.
 func (o *sessionAssigner) codec() opstate.Codec[openSessions] {
 	return opstate.Codec[openSessions]{
 		Name: "session2:" + o.layout.Form.Fingerprint(),
 		Encode: func(buf []byte, v *openSessions) []byte {
-			buf = rowdata.AppendInt(rowdata.AppendInt(buf, int64(v.due)), int64(len(v.all)))
+			buf = rowdata.AppendInt(buf, int64(v.due))
+			paged := v.paged && lastRangeNumber(v) > 0
+			if paged {
+				buf = rowdata.AppendInt(buf, pagedMarker)
+			}
+			buf = rowdata.AppendInt(buf, int64(len(v.all)))
 			for i := range v.all {
 				s := &v.all[i]
 				buf = o.layout.Append(rowdata.AppendInt(rowdata.AppendInt(buf, s.start), s.end), o.layout.LiveRows(&s.rows))
+				if paged {
+					buf = appendPagedRows(buf, s.paged)
+				}
 			}
 			return buf
 		},
 		Decode: func(d *rowdata.Decoder, v *openSessions) {
-			*v = openSessions{due: flow.Time(d.Int())}
+			*v = openSessions{due: flow.Time(d.Int()), paged: readMarker(d, pagedMarker)}
 			for range d.Count() {
-				v.all = append(v.all, session{d.Int(), d.Int(), rowstore.Bag{List: o.layout.Read(d)}})
+				s := session{start: d.Int(), end: d.Int(), rows: rowstore.Bag{List: o.layout.Read(d)}}
+				if v.paged {
+					s.paged = readPagedRows(d)
+				}
+				v.countAll(o.layout, &s.rows.List, 1)
+				v.all = append(v.all, s)
 			}
 		},
 	}
@@ -87,6 +121,9 @@ func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
 	o.emit = rowstore.NewOutput(o.out.Form, o.out.Emitter())
 	o.timers = opstate.NewTimers(ctx)
 	if o.table, err = opstate.OpenTable(ctx, "sessions", o.codec()); err != nil {
+		return err
+	}
+	if err := o.pages.open(ctx, o.layout); err != nil {
 		return err
 	}
 	o.timers.OneTimePerCall = true // a firing timer sets the next, which may be due before others that wait
@@ -125,10 +162,13 @@ func (o *sessionAssigner) processBatch(b *column.Batch, _ flow.Time) {
 			ms = rowdata.ToMillis(o.layout.Int(row, at), o.unit)
 		}
 		if b.Op(int(rows[i])).Retracts() {
-			o.remove(values[k], o.spec.LocalTime(ms), row)
+			o.remove(k, values[k], o.spec.LocalTime(ms), row)
 		} else {
 			o.add(k, values[k], o.spec.LocalTime(ms), row)
 		}
+	}
+	for k, v := range values {
+		o.pages.review(o.batchKeys.Keys[k], v, int(o.batchKeys.Counts[k]))
 	}
 	o.table.RemoveEmpty((*openSessions).empty)
 	o.scheduleWakeUp()
@@ -138,13 +178,16 @@ func (o *sessionAssigner) processBatch(b *column.Batch, _ flow.Time) {
 func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstore.Row) {
 	gap := o.spec.Size
 	end := start + gap
-	to := len(v.all)
+	first, to := 0, len(v.all)
+	if v.paged && to > 0 && v.all[0].isEnding() {
+		first = 1
+	}
 	// Find the sessions v.all[from:to] that touch [start, end].
-	for to > 0 && v.all[to-1].start > end {
+	for to > first && v.all[to-1].start > end {
 		to--
 	}
 	from := to
-	for from > 0 && v.all[from-1].end >= start {
+	for from > first && v.all[from-1].end >= start {
 		from--
 	}
 	if from == to { // the row starts a new session
@@ -162,21 +205,33 @@ func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstor
 	}
 	s := &v.all[from]
 	s.start, s.end = min(s.start, start), max(end, v.all[to-1].end)
-	// Merge the following sessions into s. AddAll appends to the plain list and would leave an index stale, so the bag is
-	// first rebuilt from its live rows, without one.
-	for ; to > from+1; to-- {
-		s.rows = rowstore.Bag{List: *o.layout.LiveRows(&s.rows)}
-		o.layout.AddAll(&s.rows.List, o.layout.LiveRows(&v.all[from+1].rows))
+	for ; to > from+1; to-- { // merge the following sessions into s
+		if later := &v.all[from+1]; later.paged != nil {
+			o.pages.join(o.batchKeys.Keys[k], v, s, later)
+		} else {
+			// AddAll appends to the plain list and would leave an index stale, so the bag is first rebuilt without one.
+			s.rows = rowstore.Bag{List: *o.layout.LiveRows(&s.rows)}
+			o.layout.AddAll(&s.rows.List, o.layout.LiveRows(&later.rows))
+		}
 		v.all = slices.Delete(v.all, from+1, from+2)
 	}
 	o.layout.Put(&s.rows, row)
+	v.count(o.layout, row, 1)
 }
 
-// remove retracts a row from its session. The session is not shortened or divided.
-func (o *sessionAssigner) remove(v *openSessions, ms int64, row rowstore.Row) {
-	k := slices.IndexFunc(v.all, func(s session) bool { return s.start <= ms && ms < s.end })
-	if k >= 0 {
-		o.layout.Retract(&v.all[k].rows, row)
+// remove retracts a row of key k of the batch from its session. The session is not shortened or divided.
+func (o *sessionAssigner) remove(k int32, v *openSessions, ms int64, row rowstore.Row) {
+	at := slices.IndexFunc(v.all, func(s session) bool { return s.start <= ms && ms < s.end && !s.isEnding() })
+	if at < 0 {
+		return
+	}
+	s := &v.all[at]
+	before := s.rows.Len()
+	o.layout.Retract(&s.rows, row)
+	if s.rows.Len() < before {
+		v.count(o.layout, row, -1)
+	} else if s.paged != nil {
+		o.pages.retract(o.batchKeys.Keys[k], s.paged, row)
 	}
 }
 
@@ -186,8 +241,16 @@ func (o *sessionAssigner) fireTimers(now flow.Time) bool {
 		if v.due != t { // the timer was superseded
 			return
 		}
-		if o.spec.LastTime(v.all[0].end) <= t { // otherwise the session has grown since the timer was set
-			o.emitSession(&v.all[0])
+		if s := &v.all[0]; s.isEnding() || o.spec.LastTime(s.end) <= t { // otherwise the session has grown since the timer was set
+			if s.paged != nil && !o.emitPaged(key, s) {
+				o.timers.Add(t, key)
+				return
+			}
+			rows := o.layout.LiveRows(&s.rows)
+			o.emitRows(s, rows)
+			if len(v.all) > 1 { // otherwise the key is removed
+				v.countAll(o.layout, rows, -1)
+			}
 			v.all[0] = session{}
 			v.all = v.all[1:]
 		}
@@ -200,10 +263,20 @@ func (o *sessionAssigner) fireTimers(now flow.Time) bool {
 	return done
 }
 
-// emitSession emits each row of a session, followed by window_start, window_end and window_time.
-func (o *sessionAssigner) emitSession(s *session) {
+// emitPaged emits rows from the tree of a session, and reports whether none is left. In event time it emits only some, so that the
+// operator can pause. In processing time no watermark tells the operators downstream to wait for the rest.
+func (o *sessionAssigner) emitPaged(key string, s *session) bool {
+	for {
+		done := o.pages.drain(key, s.paged, func(rows *rowstore.List) { o.emitRows(s, rows) })
+		if done || !o.inProcessingTime() {
+			return done
+		}
+	}
+}
+
+// emitRows emits rows of a session, each followed by window_start, window_end and window_time.
+func (o *sessionAssigner) emitRows(s *session, rows *rowstore.List) {
 	n, last := len(o.spec.Types), int64(o.spec.LastTime(s.end))
-	rows := o.layout.LiveRows(&s.rows)
 	for i := range rows.Len() {
 		o.emit.Put(0, o.layout, o.layout.Row(rows, i))
 		o.emit.PutInt(n, s.start*microsPerMilli)
@@ -234,6 +307,7 @@ func (o *sessionAssigner) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *sessionAssigner) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.pages.sets.Checkpoint()
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }
 

@@ -24,8 +24,11 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 				return p.WithResults(statetext.Object{"from": statetext.TimeJSON(x.start), "to": statetext.TimeJSON(x.end)}, x.accs)
 			})}
 		})
-	case overflow.Format: // as in a key, the values are not printed
-		if strings.HasPrefix(format[1], spanPages) {
+	case overflow.Format:
+		if strings.HasPrefix(format[1], sessionPages) {
+			return sessionPagePrinter(p)
+		}
+		if strings.HasPrefix(format[1], spanPages) || strings.HasPrefix(format[1], valuePages) { // as in a key, values are not printed
 			return func(d *rowdata.Decoder) statetext.Object {
 				return statetext.Object{"values": statetext.CountJSON(int64(len(overflow.ReadLeaf(d))))}
 			}
@@ -41,4 +44,19 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		})
 	}
 	return nil
+}
+
+// sessionPagePrinter prints a page of a large key's sessions as {"rows":[…]}.
+func sessionPagePrinter(p *statetext.Printer) statetext.ValuePrinter {
+	layout := rowstore.NewLayout(p.Rows[0].Form, 0)
+	return func(d *rowdata.Decoder) statetext.Object {
+		var list rowstore.List
+		for _, e := range overflow.ReadLeaf(d) {
+			if overflow.TreeNumber(p.Suffix) == rowsTree {
+				_, prefix := rowdata.Uvarint(e.Key) // the number of the range
+				layout.AddAll(&list, new(decodeEntry(layout, e.Key[prefix:])))
+			}
+		}
+		return statetext.Object{"rows": p.Rows[0].Stored(layout, list)}
+	}
 }

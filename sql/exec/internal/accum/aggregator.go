@@ -265,6 +265,26 @@ func (a *Aggregator) Merge(p, other unsafe.Pointer) {
 	}
 }
 
+// MergeExcept is Merge without the aggregates for whose index skip is true. Those must keep values, as DISTINCT does.
+func (a *Aggregator) MergeExcept(p, other unsafe.Pointer, skip func(i int) bool) {
+	a.merger.Merge(p, other)
+	for _, i := range a.unmerged {
+		if !skip(i) {
+			a.Specs[i].Func.Merge(p, other, a.Offsets[i])
+		}
+	}
+}
+
+// Swap exchanges the accumulators of aggregate i in two groups.
+func (a *Aggregator) Swap(p, other unsafe.Pointer, i int) {
+	t := a.Specs[i].Func.Type
+	x, y := reflect.NewAt(t, unsafe.Add(p, a.Offsets[i])).Elem(), reflect.NewAt(t, unsafe.Add(other, a.Offsets[i])).Elem()
+	old := reflect.New(t).Elem()
+	old.Set(x)
+	x.Set(y)
+	y.Set(old)
+}
+
 // Results sets out to one column for each aggregate, with the results of the given groups. It reuses the memory of out.
 func (a *Aggregator) Results(accs []unsafe.Pointer, out []column.Column) {
 	a.failOnConflict(accs)

@@ -34,3 +34,21 @@ func pairs(entries iter.Seq[overflow.Entry]) iter.Seq2[string, int64] {
 		entries(func(e overflow.Entry) bool { return yield(e.Key, e.N) })
 	}
 }
+
+// ValueRange implements aggregate.Tree with a part of a tree.
+type ValueRange struct{ overflow.Range }
+
+// Ascend implements aggregate.Tree.
+func (r ValueRange) Ascend(from string) iter.Seq2[string, int64] { return pairs(r.From(from)) }
+
+// Descend implements aggregate.Tree.
+func (r ValueRange) Descend(below string) iter.Seq2[string, int64] { return pairs(r.Below(below)) }
+
+// AddAll implements aggregate.Tree.
+func (r ValueRange) AddAll(keys []string, counts []int64) {
+	prefixed := make([]string, len(keys))
+	for i, key := range keys {
+		prefixed[i] = r.Prefix + key
+	}
+	ValueTree{r.Tree}.AddAll(prefixed, counts)
+}

@@ -6,7 +6,7 @@
 //
 // store.go has the table of pages and says when a key overflows, tree.go is the B+ tree, merge.go changes many entries at once,
 // scan.go reads ranges, and page.go has the format of a page. writer.go collects ascending changes for merge.go. traffic.go, rewrites.go
-// and sets.go keep busy keys in memory.
+// and sets.go keep busy keys in memory. ranges.go divides a tree among the sessions or panes of a key.
 //
 // index.go is a set of keys that arrive in any order. queue.go collects its new keys, and runs.go keeps them in sorted runs while adding
 // them to one tree would rewrite most of it.

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"sort"
+	"strings"
 )
 
 // Index is a sorted set of keys that may be added in any order. Its owner must call Store.Flush before each snapshot.
@@ -33,7 +34,7 @@ func (x Index) From(key string) iter.Seq[Entry] {
 			x.main.From(key)(yield)
 			return
 		}
-		for c := range inOrder(append(x.treesOf(runs), x.main), key) {
+		for c := range inOrder(whole(append(x.treesOf(runs), x.main)), key) {
 			if !yield(c.Entry) {
 				return
 			}
@@ -103,34 +104,37 @@ func (x Index) Drop() {
 	x.main.Drop()
 }
 
-// cursor is a position in one of several trees.
+// cursor is a position in one of several ranges.
 type cursor struct {
 	Entry
-	tree int    // its place among those trees
+	tree int    // its place among those ranges
 	rest string // the encoded entries that follow in the leaf
 }
 
-// inOrder returns the entries of several trees at or above key, in ascending order.
-func inOrder(trees []Tree, key string) iter.Seq[cursor] {
+// inOrder returns the entries of several ranges at or above key, in ascending order.
+func inOrder(ranges []Range, key string) iter.Seq[cursor] {
 	return func(yield func(cursor) bool) {
-		cursors := make([]cursor, 0, len(trees)) // in descending order
+		cursors := make([]cursor, 0, len(ranges)) // in descending order
 		push := func(tree int, entries string) {
-			if entries != "" {
-				e, next := entryAt(entries, 0)
+			if entries == "" {
+				return
+			}
+			if e, next := entryAt(entries, 0); strings.HasPrefix(e.Key, ranges[tree].Prefix) {
+				e.Key = e.Key[len(ranges[tree].Prefix):]
 				at := sort.Search(len(cursors), func(i int) bool { return cursors[i].Key < e.Key })
 				cursors = slices.Insert(cursors, at, cursor{e, tree, entries[next:]})
 			}
 		}
-		for i, t := range trees {
-			push(i, t.leafFrom(rootPage, key))
+		for i, r := range ranges {
+			push(i, r.Tree.leafFrom(rootPage, r.Prefix+key))
 		}
 		for len(cursors) > 0 {
 			c := cursors[len(cursors)-1]
 			if !yield(c) {
 				return
 			}
-			if c.rest == "" {
-				c.rest = trees[c.tree].leafFrom(rootPage, c.Key+"\x00")
+			if r := &ranges[c.tree]; c.rest == "" {
+				c.rest = r.Tree.leafFrom(rootPage, r.Prefix+c.Key+"\x00")
 			}
 			cursors = cursors[:len(cursors)-1]
 			push(c.tree, c.rest)

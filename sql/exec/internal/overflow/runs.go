@@ -157,7 +157,7 @@ func move(sources []Tree, target Tree, n int) {
 	for ; n > 0; n -= len(added) {
 		added = added[:0]
 		bytes := 0
-		for c := range inOrder(sources, "") {
+		for c := range inOrder(whole(sources), "") {
 			added, removed[c.tree] = append(added, c.Entry), append(removed[c.tree], Entry{Key: c.Key})
 			bytes += len(c.Key)
 			if len(added) == min(n, stepRuns*MinRunKeys) || bytes >= MaxQueuedBytes/stepRuns {
