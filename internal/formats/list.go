@@ -245,6 +245,10 @@ var sqlStates = []Format{
 		Fixture: Fixture{"sql/exec/aggregation", "stampedcounts.snapshot", "TestStoredStampsOfCountsAreRestored"}, Marker: "groups.stamped",
 	},
 	{
+		What: "the time to live of a large group's values", Names: "stampttl1", Since: "0.6",
+		Fixture: Fixture{"sql/exec/aggregation", "stampttl1.snapshot", "TestAStoredTimeToLiveIsRestored"},
+	},
+	{
 		What: "the distinct values of a large key in `HOP` or `CUMULATE`", Names: "spans1", Since: "0.6",
 		Fixture: Fixture{"sql/exec/window", "spans1.snapshot", "TestStoredSpansAreRestored"},
 	},

@@ -25,7 +25,7 @@
 //   - remote.go calls aggregates that run in a worker without delaying barriers. running.go makes one such call for a batch.
 //
 // overflow.go moves the values of a large MIN, MAX or DISTINCT to pages, so that a checkpoint writes only those that have changed.
-// stamped.go adds a time to live to those.
+// stamped.go adds a time to live to those, and ttlchange.go handles a restore with another one.
 // paging.go has pages for PERCENTILE, FIRST_VALUE and LAST_VALUE, and backlog.go adds many values to them at once. conflicts.go tolerates
 // a repeated key of JSON_OBJECTAGG until a checkpoint.
 //

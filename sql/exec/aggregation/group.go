@@ -253,6 +253,9 @@ func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 				g.timers.Add(g.dueAt(b.Columns[g.spec.DueColumn].Ints[g.batchKeys.FirstRow[k]]), g.batchKeys.Keys[k])
 			}
 		}
+		if g.spec.TTL == 0 && v.header().LastAccess > 0 { // left by an earlier time to live; a later one would take the group for idle
+			v.header().LastAccess = 0
+		}
 		if g.spec.TTL > 0 && v.overflows() {
 			g.addStamps(g.batchKeys.Keys[k], v, now)
 		}
@@ -432,6 +435,7 @@ func (g *groupAggregate) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	g.overflow.traffic.Checkpoint()
 	g.overflow.sets.Checkpoint()
 	g.paging.traffic.Checkpoint()
+	g.snapshotTTL(s)
 	return groupstate.Snapshot(s, g.ctx, &g.out, &g.aggs, g.table)
 }
 

@@ -53,6 +53,8 @@ type groupOverflow struct {
 	limit    int
 	traffic  overflow.Traffic
 	sets     overflow.Sets
+	// hadStamps says that stamped has had a tree, possibly before a restore.
+	hadStamps bool
 }
 
 // countingAggregate is an aggregate that counts its values.
@@ -108,6 +110,9 @@ func (g *groupAggregate) openOverflow() error {
 	if !unchanged {
 		o.trees.Renumber(written)
 		o.stamped.Renumber(written)
+	}
+	if err := g.sweepRestored(); err != nil {
+		return err
 	}
 	if g.spec.TTL == 0 || !g.canPage() {
 		g.removeStamps()

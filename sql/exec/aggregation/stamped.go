@@ -16,7 +16,6 @@ import (
 //
 // An entry whose stamp has expired counts as absent, so results do not depend on when it is removed. A sweep does that once in each step
 // of the time to live, and is spread over the group's batches. An accumulator has an accum.Sweep while it has trees.
-// A restore with a longer time to live revives the entries that no sweep has reached.
 
 // minSwept is by how many entries each batch of a group advances its sweeps. Tests lower it.
 var minSwept = 1 << 12
@@ -131,6 +130,7 @@ func (g *groupAggregate) pageOutStamped(batchRetracts bool) {
 			s := g.stampedCounts(c, g.batchKeys.Keys[k], v)
 			if g.isDue(c, k, s.stamps, s.Sweep != nil, batchRetracts) {
 				s.pageOut()
+				g.overflow.hadStamps = true
 			}
 			if s.sweepIsDue() {
 				s.sweep(minSwept + sweptPerRow*int(g.batchKeys.Counts[k]))
@@ -192,6 +192,8 @@ func (s stampedCounts) sweep(n int) {
 			next = strings.Clone(e.Key)
 			break
 		}
+		s.stamps.Trim()
+		s.counts.Trim()
 		if stampOf(e.N) > s.until {
 			continue
 		}
@@ -203,49 +205,5 @@ func (s stampedCounts) sweep(n int) {
 	}
 	counts.Flush()
 	stamps.Flush()
-	s.stamps.Trim()
-	s.counts.Trim()
 	s.Sweep.From = next
-}
-
-// addStamps is for the first row of a group whose trees were written without a time to live. The life of their values starts now.
-func (g *groupAggregate) addStamps(key string, v *groupState, now flow.Time) {
-	v.header().LastAccess = 0
-	for _, c := range g.overflow.counting {
-		s := g.stampedCounts(c, key, v)
-		if s.counts.Empty() {
-			continue
-		}
-		copyKeys(s.counts, s.stamps, numberOfStamp(now))
-		if c.sets != nil {
-			s.counts.Drop()
-		}
-		s.Sweep = &accum.Sweep{Began: now}
-	}
-}
-
-// removeStamps gives all restored trees the form that they have without a time to live.
-func (g *groupAggregate) removeStamps() {
-	o := &g.overflow
-	for _, t := range o.stamped.Trees() {
-		if o.countingAt(t).sets != nil {
-			copyKeys(t, o.trees.Tree(t.Owner, t.Number), 1)
-		}
-		t.Drop()
-		v, _ := g.table.GetOrCreate(t.Owner)
-		v.header().LastAccess = overflowMark
-		if s := g.aggs.Stamps(v.accs, t.Number); s != nil {
-			s.Sweep = nil
-		}
-		g.ctx.State().Trim()
-	}
-}
-
-// copyKeys sets the keys of one tree to n in another.
-func copyKeys(from, to overflow.Tree, n int64) {
-	w := overflow.Writer{Tree: to}
-	for e := range from.From("") {
-		w.Set(e.Key, n)
-	}
-	w.Flush()
 }

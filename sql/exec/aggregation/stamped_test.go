@@ -89,6 +89,60 @@ func TestTreesOutliveAChangeOfTheTimeToLive(t *testing.T) {
 	}
 }
 
+// Sweeps are so slow here that each restore finds expired entries.
+func TestAnotherTimeToLiveRevivesNoValues(t *testing.T) {
+	tinySets(t)
+	for seed := range 2 * *overflowSeeds {
+		rng := rand.New(rand.NewPCG(uint64(seed), 0))
+		d, script := newDistinctGroup(t, 0), timedRows(rng, 600)
+		if seed%2 == 1 {
+			d, script = newChangingGroup(t, 0), timedChanges(rng, 600)
+		}
+		exectest.CheckOverflow(t, script, func(round int) operators.Operator {
+			d.spec.TTL = []flow.Time{400, 8000, 400, 392, 400, 0, 400, 1 << 30, 400, 800}[round]
+			return d.new()
+		}, d.trees)
+	}
+}
+
+// The fixture has 1001 values of one group. All but one have expired under a time to live of 400 ms, and few of those are swept.
+func TestAStoredTimeToLiveIsRestored(t *testing.T) {
+	tinySets(t)
+	d := newDistinctGroup(t, 8000)
+	d.spec.Aggregates, d.spec.MiniBatch = d.spec.Aggregates[:1], true
+	h := ot.Open(t, ot.Setup{New: exectest.FromFile(t, "testdata/stampttl1.snapshot", d.new), Start: 10_600, Disk: true, Memory: 1 << 20})
+	h.Do(distinctRows(0, 1000))
+	if out := ot.Take[exectest.Change](h, 0); len(out) == 0 || out[len(out)-1].Row != "0 2001" {
+		t.Errorf("the values that had expired have caused %v", out)
+	}
+}
+
+// The subtask trims the state only between calls of the operator.
+func TestASweepAndADropStayWithinTheBudget(t *testing.T) {
+	tinySets(t)
+	const values, budget = 20_000, 64 << 10
+	const maxPages = budget / 64
+	d := newDistinctGroup(t, 400)
+	d.spec.Aggregates, d.spec.MiniBatch = d.spec.Aggregates[:1], true
+	h := ot.Open(t, ot.Setup{New: d.new, Start: 10_000, Disk: true, Memory: budget})
+	for i := 0; i < values; i += 1000 {
+		h.Do(distinctRows(i, 1000))
+	}
+	g, key := d.last, strings.Clone(d.last.batchKeys.Keys[0])
+	v, _ := g.table.GetOrCreate(key)
+	s, pages := g.stampedCounts(g.overflow.counting[0], key, v), g.overflow.stamped
+	for _, c := range []struct {
+		name string
+		run  func()
+	}{{"sweep", func() { s.sweep(values) }}, {"drop", func() { g.expireGroup(key) }}} {
+		before := pages.Visits
+		c.run()
+		if read, kept := pages.Visits-before, pages.InMemory(); read < 2*maxPages || kept > maxPages {
+			t.Errorf("a %s has read %d pages, and left %d in memory", c.name, read, kept)
+		}
+	}
+}
+
 func TestStoredStampsOfCountsAreRestored(t *testing.T) {
 	tinySets(t)
 	d := newChangingGroup(t, 600)

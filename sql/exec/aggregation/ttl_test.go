@@ -3,6 +3,7 @@ package aggregation
 import (
 	"testing"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/aggregate"
@@ -54,5 +55,22 @@ func TestExpiredExtremeValueIsRetracted(t *testing.T) {
 			// Nothing has expired for this key, so the first retraction has overtaken its row.
 			exectest.Retraction("2 8"), exectest.Inserts("2 8"), exectest.Retraction("2 9"),
 		), map[string]int{"1 8": 1, "2 5": 1})
+	}
+}
+
+// A group that has had a row while the job had no time to live is not as old as its last row before that.
+func TestATimeToLiveIsRemovedAndAddedAgain(t *testing.T) {
+	ts := []types.Type{exectest.Integer, exectest.Integer}
+	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{exectest.SumOf(1, false)}, DueColumn: -1}
+	s := ot.Setup{New: func() operators.Operator { return exectest.ByRow(NewGroup(spec), ts, ts) }, Start: 10_000}
+	var out []exectest.Change
+	for _, spec.TTL = range []flow.Time{800, 0, 800} {
+		h := ot.Open(t, s)
+		h.Do(ot.Clock(s.Start+1), ot.Record(0, exectest.Inserted("1 1"), 0))
+		s.Restore, s.Start = []*ot.Snapshot{h.Snapshot()}, s.Start+600
+		out = ot.Take[exectest.Change](h, 0)
+	}
+	if got := out[len(out)-1].Row; got != "1 3" {
+		t.Errorf("the result is %s", got)
 	}
 }

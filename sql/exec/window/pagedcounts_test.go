@@ -109,6 +109,23 @@ func TestEndedRunsLeaveTheirTree(t *testing.T) {
 	}
 }
 
+// The subtask trims the state only between calls of the operator.
+func TestASweepOfRunsStaysWithinTheBudget(t *testing.T) {
+	overflowtest.TinySets(t)
+	const values, budget = 20_000, 64 << 10
+	c := &counting{window: hop, counts: allCounts[:1]}
+	h := ot.Open(t, ot.Setup{New: c.new, Disk: true, Memory: budget})
+	for i := 0; i < values; i += 1000 {
+		h.Do(visitors(i, 1000, int64(50*(i/(values*3/4))))) // the last quarter outlives the others
+	}
+	pages := c.last.counts.pages.trees
+	before := pages.Visits
+	c.last.fireTimers(69)
+	if read, kept := pages.Visits-before, pages.InMemory(); read < values/4 || kept > budget/64 {
+		t.Errorf("the sweep has read %d pages, and left %d in memory", read, kept)
+	}
+}
+
 func TestALargeCoverageIsPagedOnceItIsQuiet(t *testing.T) {
 	c := &counting{window: cumulate, counts: allCounts[:1]}
 	h := ot.Open(t, ot.Setup{New: c.new, Disk: true, Memory: 256 << 20, CheckpointInterval: time.Millisecond})

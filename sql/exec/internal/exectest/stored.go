@@ -22,6 +22,20 @@ func (o restoring) Open(ctx *operators.Context) error {
 	return o.Operator.Open(ctx)
 }
 
+// FromFile makes the operators of op start from a committed snapshot.
+func FromFile(t *testing.T, path string, op func() operators.Operator) func() operators.Operator {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := state.OpenSnapshot(path, bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func() operators.Operator { return restoring{op(), file} }
+}
+
 // CheckStored restores a committed snapshot from the middle of a script into three subtasks, and those into one. The second half of the
 // script must then have the same output as without a restore. trees counts those of the latest operator, which must have restored some.
 func CheckStored(t *testing.T, path string, script []ot.Event, op func() operators.Operator, trees func() int, order ...Order) {
@@ -32,16 +46,8 @@ func CheckStored(t *testing.T, path string, script []ot.Event, op func() operato
 	h.Do(script[:len(script)/2]...)
 	h.Flush()
 	ot.Take[Change](h, 0)
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file, err := state.OpenSnapshot(path, bytes.NewReader(data), int64(len(data)))
-	if err != nil {
-		t.Fatal(err)
-	}
 	part := s
-	part.New, part.Parallelism = func() operators.Operator { return restoring{op(), file} }, subtasks
+	part.New, part.Parallelism = FromFile(t, path, op), subtasks
 	for part.Subtask = range subtasks {
 		s.Restore = append(s.Restore, ot.Open(t, part).Snapshot())
 	}

@@ -29,7 +29,9 @@ func (e *TTL) Open(ctx *operators.Context, ttl flow.Time) {
 }
 
 // step is the granularity of access times.
-func (e *TTL) step() flow.Time { return max(1, e.duration/TTLSteps) }
+func (e *TTL) step() flow.Time { return stepOf(e.duration) }
+
+func stepOf(ttl flow.Time) flow.Time { return max(1, ttl/TTLSteps) }
 
 // Now returns the access time for the current rows: the processing time, rounded down to a step. It is 0 if nothing
 // expires.
@@ -75,9 +77,10 @@ func (e *TTL) Restored(key string, lastAccess flow.Time) {
 
 // ExpiredUntil returns the latest access time that has expired at now. It allows one more step, because access times
 // are rounded down.
-func (e *TTL) ExpiredUntil(now flow.Time) flow.Time {
-	return now.Add(-e.duration - e.step())
-}
+func (e *TTL) ExpiredUntil(now flow.Time) flow.Time { return ExpiredUntil(e.duration, now) }
+
+// ExpiredUntil is TTL.ExpiredUntil for any time to live.
+func ExpiredUntil(ttl, now flow.Time) flow.Time { return now.Add(-ttl - stepOf(ttl)) }
 
 // ScheduleWakeUp asks the engine to call the operator's ProcessingTime when the first key expires. Call it after
 // restoring keys.
