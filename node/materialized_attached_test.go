@@ -344,3 +344,23 @@ func TestAttachedMySQL(t *testing.T) {
 		t.Errorf("notices: %s", s.notices)
 	}
 }
+
+func TestAttachedNamesAreNoPatterns(t *testing.T) {
+	onEachSource(t, "", func(f *followedSource, mysql bool) {
+		quoted := strings.NewReplacer("`", `"`).Replace
+		if mysql {
+			quoted = strings.Clone
+		}
+		f.exec(quoted("CREATE SCHEMA `e.f+`; CREATE TABLE d.axb (k int PRIMARY KEY, v text); INSERT INTO d.axb VALUES (9, 'other')"))
+		for i, name := range []string{"d.`a.b`", "d.`sales (eu) [*]$`", "`e.f+`.`g.h`"} {
+			name = quoted(name)
+			f.exec("CREATE TABLE " + name + " (k int PRIMARY KEY, v text); INSERT INTO " + name + " VALUES (1, 'a')")
+			f.s.expect("SELECT k, v FROM src."+name, "1|a")
+			table := fmt.Sprint("n", i)
+			f.s.expect("CREATE MATERIALIZED TABLE "+table+eachSecond+"SELECT k, v FROM src."+name, "")
+			f.s.await("SELECT * FROM "+table, "1|a")
+			f.exec("TRUNCATE " + name + "; INSERT INTO " + name + " VALUES (2, 'b'); INSERT INTO d.axb VALUES (" + fmt.Sprint(i) + ", 'c')")
+			f.s.await("SELECT * FROM "+table, "2|b")
+		}
+	})
+}

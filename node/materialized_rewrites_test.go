@@ -23,6 +23,18 @@ const onePartition = "CREATE TABLE d.t (k int PRIMARY KEY, v int) PARTITION BY R
 
 const uniqueText = "CREATE TABLE d.t (k int PRIMARY KEY, v int, u varchar(9) UNIQUE); INSERT INTO d.t VALUES (1, 1, 'aa1'), (2, 2, 'aa2')"
 
+const afterADrop = "CREATE TABLE d.t (k int PRIMARY KEY, a int, b int, v int); ALTER TABLE d.t DROP a, DROP b; " +
+	"INSERT INTO d.t VALUES (1, 1)"
+
+// lendName gives the name v to a new column, writes to that, and undoes the migration.
+const lendName = "ALTER TABLE d.t RENAME v TO old; ALTER TABLE d.t ADD v int; UPDATE d.t SET v = old * 100; ALTER TABLE d.t DROP v; " +
+	"ALTER TABLE d.t RENAME old TO v; INSERT INTO d.t VALUES (9, 9)"
+
+// asStatement logs a write without its rows.
+func asStatement(write string) string {
+	return "SET binlog_format = STATEMENT; " + write + "; SET binlog_format = ROW"
+}
+
 var postgresRewrites = []rewrite{
 	{"key values", keyAndValue, write + "ALTER TABLE d.t ALTER v TYPE int USING -v, ALTER k TYPE int USING k + 9"},
 	{"key column", keyAndValue, write + "ALTER TABLE d.t DROP k, ADD k serial PRIMARY KEY"},
@@ -34,9 +46,13 @@ var postgresRewrites = []rewrite{
 		"short-lived label", "CREATE TYPE d.e AS ENUM ('a'); CREATE TABLE d.t (k int PRIMARY KEY, v d.e)",
 		"ALTER TYPE d.e ADD VALUE 'c'\nINSERT INTO d.t VALUES (3, 'c')\nALTER TYPE d.e RENAME VALUE 'c' TO 'z'",
 	},
+	{"rolled back", keyAndValue, lendName},
+	{"rolled back after a drop", afterADrop, lendName},
+	{"rolled back in a partition", onePartition + "; INSERT INTO d.t VALUES (1, 1)", lendName},
 	{
-		"rolled back", keyAndValue, "ALTER TABLE d.t RENAME v TO old; ALTER TABLE d.t ADD v int; UPDATE d.t SET v = old * 100; " +
-			"ALTER TABLE d.t DROP v; ALTER TABLE d.t RENAME old TO v; INSERT INTO d.t VALUES (9, 9)",
+		"name of a dropped column", "CREATE TABLE d.t (k int PRIMARY KEY, w int, v int); INSERT INTO d.t VALUES (1, 2, 3)",
+		"ALTER TABLE d.t RENAME v TO old; ALTER TABLE d.t RENAME w TO v; UPDATE d.t SET v = 9; ALTER TABLE d.t DROP v; " +
+			"ALTER TABLE d.t RENAME old TO v; ALTER TABLE d.t ADD old int",
 	},
 	{
 		"unlogged partition", onePartition, write + "ALTER TABLE d.p SET UNLOGGED; DELETE FROM d.t; INSERT INTO d.t VALUES (9, 9); " +
@@ -61,6 +77,17 @@ var mysqlRewrites = []rewrite{
 	{
 		"unlogged label", "CREATE TABLE d.t (k int PRIMARY KEY, v enum('x')); INSERT INTO d.t VALUES (1, 'x')",
 		"SET STATEMENT sql_log_bin = 0 FOR ALTER TABLE d.t MODIFY v enum('x', 'y'); INSERT INTO d.t VALUES (2, 'y')",
+	},
+	{"swapped by hand", keyAndValue, online("COMMENT 'other rows'", "VALUES (3, 1), (8, 8)")},
+	{"statement on a view", keyAndValue + "CREATE VIEW d.w AS SELECT * FROM d.t", asStatement("DELETE FROM d.w WHERE k = 3")},
+	{
+		"statement with a trigger",
+		keyAndValue + "CREATE TABLE d.u (k int); CREATE TRIGGER d.g AFTER INSERT ON d.u FOR EACH ROW DELETE FROM d.t WHERE k = NEW.k",
+		write + strings.Repeat(asStatement("INSERT INTO d.u VALUES (7), (3)")+"\n", 20) + "DROP TABLE d.u",
+	},
+	{
+		"statement with a function",
+		keyAndValue + "CREATE FUNCTION d.f() RETURNS int DETERMINISTIC BEGIN UPDATE d.t SET v = 5; RETURN 1; END", asStatement("DO d.f()"),
 	},
 	{"online unique key", keyAndValue, online("ADD UNIQUE (v)", "SELECT * FROM d.t")},
 	{"online collision", uniqueText, online("MODIFY u varchar(2)", "SELECT * FROM d.t")},
@@ -98,6 +125,44 @@ func TestCopiesFollowUnloggedRewrites(t *testing.T) {
 			f.queries = nil
 		}
 	})
+}
+
+func TestShortLivedPartitionsLeaveNoRows(t *testing.T) {
+	const (
+		create = "CREATE TABLE d.q PARTITION OF d.t FOR VALUES FROM (100) TO (200); INSERT INTO d.t VALUES (100, 1)"
+		detach = "ALTER TABLE d.t DETACH PARTITION d.q; UPDATE d.t SET v = v + 1"
+	)
+	for _, viaRoot := range []string{"false", "true"} {
+		t.Run("via root="+viaRoot, func(t *testing.T) {
+			f := followSource(t, false, "")
+			f.exec(onePartition + "; INSERT INTO d.t VALUES (1, 1)")
+			f.exec("CREATE PUBLICATION weir_src FOR TABLE d.t WITH (publish_via_partition_root = " + viaRoot + ")")
+			f.follow("SELECT k, v FROM d.t")
+			f.after(create, detach, "DROP TABLE d.q")
+			for _, end := range []string{"SELECT 1", "DROP TABLE d.q"} {
+				f.s.expect("ALTER MATERIALIZED TABLE m0 SUSPEND", "")
+				f.exec(create + "; " + detach + "; " + end)
+				f.s.expect("ALTER MATERIALIZED TABLE m0 RESUME", "")
+				f.after("DROP TABLE IF EXISTS d.q")
+			}
+		})
+	}
+}
+
+func TestIndirectWritesFailTheirReadersUnlessTheyAreIgnored(t *testing.T) {
+	f := followSource(t, true, "")
+	f.exec(keyAndValue + "CREATE VIEW d.w AS SELECT * FROM d.t; CREATE TABLE d.u (k int)")
+	f.follow("SELECT k, v FROM d.t")
+	for range 10 {
+		f.after(asStatement("UPDATE d.w SET v = v + 1"))
+	}
+	f.exec(asStatement("INSERT INTO d.u VALUES (1)"))
+	awaitState(f.s, "m0", "FAILED")
+	f.s.expect("SHOW MATERIALIZED TABLES", "~let all sessions use binlog_format = ROW")
+	f.s.expect("ALTER CATALOG src SET ('scan.indirect-writes' = 'ignore'); ALTER MATERIALIZED TABLE m0 RESUME", "")
+	for range 12 {
+		f.after(asStatement("INSERT INTO d.u VALUES (1)") + "; UPDATE d.t SET v = v + 1")
+	}
 }
 
 func TestACascadeThatIsGoneFailsItsReaders(t *testing.T) {

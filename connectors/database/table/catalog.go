@@ -42,7 +42,8 @@ func init() {
 func catalogOptions(own []connector.Option) []connector.Option {
 	return slices.DeleteFunc(slices.Concat(serverOptions, own), func(o connector.Option) bool {
 		login := slices.Contains([]string{"hostname", "port", "username", "password", "debezium.*", "jdbc.properties.*"}, o.Key)
-		scan := strings.HasPrefix(o.Key, "scan.snapshot.") || o.Key == "scan.excess-digits" || o.Key == "scan.cascades"
+		scan := strings.HasPrefix(o.Key, "scan.snapshot.") ||
+			slices.Contains([]string{"scan.excess-digits", "scan.cascades", "scan.indirect-writes"}, o.Key)
 		return o.Ignored || !login && !scan
 	})
 }
@@ -131,12 +132,8 @@ func (c *sourceCatalog) Table(schema, name string) (string, error) {
 	plan, err := database.DescribeCapture(ctx, database.CaptureConfig{
 		Server: impatient(c.server), Publication: c.publication, Tables: []database.TableName{{Schema: schema, Name: name}}, SnapshotOnly: true,
 	})
-	switch {
-	case err != nil || len(plan.Tables) == 0:
+	if err != nil || len(plan.Tables) == 0 {
 		return "", err
-	case isPattern(schema) || isPattern(name):
-		return "", fmt.Errorf("its name has a special character of regular expressions: declare it with CREATE TABLE, as 'table-name' = %s",
-			sqltext.Literal(regexp.QuoteMeta(name)))
 	}
 	t := plan.Tables[0]
 	var parts, key []string

@@ -53,7 +53,7 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 		Slot:         cmp.Or(o.String("slot.name"), debezium["slot.name"], defaultSlot(schema, table)),
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "never",
 	}
-	p.selectTables("schema_name", schema, table)
+	p.selectTables(o, "schema_name", schema, table)
 	return p.keyed(t)
 }
 
@@ -69,7 +69,8 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	}
 	p.binlog = o.String("binlog.name")
 	p.refusesCascades = o.String("scan.cascades") == "fail" || !o.Has("scan.cascades") && o.Bool("scan.attached")
-	p.selectTables("database_name", db, table)
+	p.config.ReloadsAfterStatements = o.String("scan.indirect-writes") == "reload"
+	p.selectTables(o, "database_name", db, table)
 	if o.Has("server-time-zone") {
 		var err error
 		if p.zone, err = connector.ParseZone(o.String("server-time-zone")); err != nil {
@@ -84,16 +85,18 @@ func isPattern(name string) bool {
 	return strings.ContainsAny(name, `\.+*?()|[]{}^`) || strings.HasSuffix(name, "$")
 }
 
-// selectTables configures one table, or a pattern. schemaKey is the metadata key of the schema.
-func (p *changesTable) selectTables(schemaKey, schema, table string) {
-	if isPattern(schema) {
+// selectTables configures one table, or a pattern. schemaKey is the metadata key of the schema. The names of an attached table are
+// never patterns.
+func (p *changesTable) selectTables(o *connector.Options, schemaKey, schema, table string) {
+	p.attached = o.Bool("scan.attached")
+	if isPattern(schema) && !p.attached {
 		p.varying = append(p.varying, schemaKey)
 	}
-	if isPattern(table) {
+	if isPattern(table) && !p.attached {
 		p.varying = append(p.varying, "table_name")
 	}
 	if p.varying == nil {
-		p.config.Table = schema + "." + table
+		p.config.Schema, p.config.Table = schema, schema+"."+table
 	} else {
 		p.config.Tables = database.TablePattern{Schema: schema, Table: table}
 	}
@@ -143,7 +146,6 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 	if t.Options.String("scan.startup.mode") == "snapshot" {
 		p.config.SnapshotOnly, p.config.SkipSnapshot = true, false
 	}
-	p.attached = t.Options.Bool("scan.attached")
 	digits := t.Options.String("scan.excess-digits")
 	p.exact = digits == "fail" || digits == "" && p.attached
 	switch {

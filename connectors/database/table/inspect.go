@@ -58,8 +58,7 @@ func queryRows(ctx context.Context, db *database.DB, query string, args ...any) 
 func (p *changesTable) isMySQL() bool { return p.pgName == "" }
 
 func (p *changesTable) tableName() database.TableName {
-	schema, name, _ := strings.Cut(p.config.Table, ".")
-	return database.TableName{Schema: schema, Name: name}
+	return database.TableName{Schema: p.config.Schema, Name: strings.TrimPrefix(p.config.Table, p.config.Schema+".")}
 }
 
 func (p *changesTable) sameName(a, b string) bool {

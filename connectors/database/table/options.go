@@ -85,6 +85,11 @@ var mysqlOptions = slices.Concat([]connector.Option{
 		Description: "Whether a job may follow the changes of a table with a cascading foreign key, whose effects InnoDB does not " +
 			"log. The default is `fail` in an attached database, and otherwise `warn`.",
 	},
+	{
+		Key: "scan.indirect-writes", Choices: []string{"reload", "ignore"}, Default: "reload",
+		Description: "Whether an attached table is read again after a write that is logged as a statement, and so may have changed it " +
+			"through a view, a trigger or a function.",
+	},
 	{Key: "server-time-zone", Description: "Time zone in which a TIMESTAMP column shows an instant. The default is the session's."},
 	{
 		Key: "scan.startup.mode", Default: "initial",

@@ -13,6 +13,7 @@ import (
 // has one for each member.
 type Selection struct {
 	Table        string
+	Schema       string // as in database.ChangesConfig
 	Tables       TablePattern
 	Key          []string
 	SkipSnapshot bool
@@ -22,6 +23,8 @@ type Selection struct {
 	FollowsTruncate  bool
 	RefusesCascades  bool
 	CheckType        func(column, sourceType string) error
+
+	ReloadsAfterStatements bool // likewise
 
 	Matcher *tableMatcher // nil without a pattern
 	Columns []string      // those that are emitted, then the columns of Key that are not among them
@@ -45,6 +48,15 @@ func (s *Selection) Read(columns, key []string) {
 }
 
 func (s *Selection) ByPattern() bool { return s.Table == "" }
+
+// Qualified splits Table into its schema and its name. ok is false if it has no schema.
+func (s *Selection) Qualified() (_ QualifiedName, ok bool) {
+	if s.Schema != "" {
+		return QualifiedName{s.Schema, strings.TrimPrefix(s.Table, s.Schema+".")}, true
+	}
+	schema, name, ok := strings.Cut(s.Table, ".")
+	return QualifiedName{schema, name}, ok
+}
 
 // Name identifies the selected tables in messages and in the position.
 func (s *Selection) Name() string {

@@ -31,8 +31,8 @@ func (f *follower) forEach(work func() error) error {
 
 // single is the table of a selection that has no pattern.
 func (f *follower) single(of *capture.Selection) capture.QualifiedName {
-	if schema, name, qualified := strings.Cut(of.Table, "."); qualified {
-		return capture.QualifiedName{Schema: schema, Name: name}
+	if name, ok := of.Qualified(); ok {
+		return name
 	}
 	return capture.QualifiedName{Schema: f.config.DBName, Name: of.Table}
 }

@@ -68,6 +68,7 @@ func (f *follower) statement(ctx context.Context, s loggedStatement) error {
 		}
 		return f.rename(ctx, pairs)
 	case verb.isAny("INSERT", "REPLACE", "UPDATE", "DELETE", "LOAD"): // a session may set its own binlog_format
+		write := *p
 		for len(p.rest) > 0 && !p.peek().isAny("(", "SET", "SELECT", "VALUE", "VALUES", "WHERE") {
 			if p.peek().quote == '\'' {
 				p.next()
@@ -75,6 +76,9 @@ func (f *follower) statement(ctx context.Context, s loggedStatement) error {
 				return err
 			}
 		}
+		return f.followIndirectWrite(ctx, write)
+	case verb.isAny("SELECT", "DO"): // the call of a stored function that writes
+		return f.followIndirectWrite(ctx, tokens{})
 	}
 	return nil
 }
@@ -360,8 +364,11 @@ func (f *follower) rename(ctx context.Context, pairs [][2]capture.QualifiedName)
 // swapped handles a table that the working table of an online schema change has replaced. shadow is nil if that was not tracked.
 func (f *follower) swapped(ctx context.Context, name capture.QualifiedName, shadow, replaced *capture.Table) error {
 	differences := columnDifferences(replaced.Layout, f.At.Captured[f.id(name)].Layout)
-	if shadow == nil || shadow.Doubt == "" {
-		return f.followRewrites(ctx, name, differences, replaced.Layout)
+	switch {
+	case shadow != nil && shadow.Doubt != "":
+		return f.replace(ctx, name, shadow.Doubt)
+	case f.FollowsTruncate: // only its name suggests that a tool has given it the same rows
+		return f.replace(ctx, name, "another table has been swapped in")
 	}
-	return f.replace(ctx, name, shadow.Doubt)
+	return f.followRewrites(ctx, name, differences, replaced.Layout)
 }

@@ -181,8 +181,8 @@ func (f *follower) listTables(ctx context.Context, of *capture.Selection) (table
 	text, args := pgTablesQuery+"NOT relispartition AND relpersistence <> 't' ORDER BY 2, 3", []string(nil)
 	if !of.ByPattern() {
 		name := dbserver.Enclose(`"`, of.Table)
-		if schema, table, ok := strings.Cut(of.Table, "."); ok {
-			name = capture.QualifiedName{Schema: schema, Name: table}.Quoted(`"`)
+		if qualified, ok := of.Qualified(); ok {
+			name = qualified.Quoted(`"`)
 		}
 		text, args = pgTablesQuery+"c.oid = to_regclass($1)", []string{name}
 	}

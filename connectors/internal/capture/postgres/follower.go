@@ -71,6 +71,7 @@ type follower struct {
 
 	failures     map[uint64]pgFailure // by the OIDs of the tables that they have stopped
 	unidentified map[uint64]bool      // the OIDs of the tables with a logged change that did not identify its row
+	doubts       map[pgDoubt]bool     // see readAgainOnce
 	warnings     []string             // see warningsOf
 	publishDue   bool                 // a new table was locked, so the next poll of the catalog starts a new session
 	tidyAfter    uint64               // see unpublishUnselected: the LSN that a completed checkpoint must pass; 0 if nothing is due
@@ -128,7 +129,7 @@ func (f *follower) session(ctx context.Context) (err error) {
 	}
 	defer func() { _ = f.db.Close(ctx) }() // the session has ended, and its error is returned
 	f.log, f.decoding, f.KeepAlive = nil, decoding{relations: map[uint64][]pgRelation{}, emitted: map[uint64]int{}}, nil
-	f.labels, f.shapes = map[pgLabel]bool{}, map[uint64]*pgShape{}
+	f.labels, f.shapes, f.doubts = map[pgLabel]bool{}, map[uint64]*pgShape{}, map[pgDoubt]bool{}
 	if err := f.endOldSender(ctx); err != nil {
 		return err
 	}

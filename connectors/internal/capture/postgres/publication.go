@@ -212,6 +212,9 @@ func (f *follower) checkPage(ctx context.Context, t *pgTable, failure error) err
 	if err := f.unlessAltered(ctx, t, failure); err != nil {
 		return err
 	}
+	if err := f.unlessRearranged(ctx, t); err != nil {
+		return err
+	}
 	return f.unlessWithheld(ctx, t)
 }
 

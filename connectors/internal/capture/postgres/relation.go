@@ -69,6 +69,9 @@ func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
 // message shows that the session's definition of the table is out of date.
 func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) error {
 	tables, err := f.tablesOf(ctx, oid)
+	if err == nil && tables == nil && f.Selections[0].Options == nil {
+		err = f.checkFormerPartition(ctx, oid, d)
+	}
 	if err == nil && f.Logs() && f.tables[oid] == nil && !f.replaying() {
 		err = f.meet(ctx, oid, d, tables != nil)
 	}
@@ -91,7 +94,7 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		relations[i].keyed, relations[i].logged = relations[i].hasKeyOf(d), d.columns
 		err = f.checkLogged(ctx, t, oid, d.names)
 		if err == nil && t.Of.CheckType != nil { // the periodic look at the catalog would come after the next rows
-			err = cmp.Or(f.awaitVisible(ctx), f.checkTypes(ctx, t))
+			err = cmp.Or(f.awaitVisible(ctx), f.checkTypes(ctx, t), f.unlessRearranged(ctx, t))
 		}
 		if err == nil && t.Of.Keyless {
 			relations[i].early = false // see ignores
@@ -101,6 +104,8 @@ func (f *follower) describe(ctx context.Context, oid uint64, d pgDescription) er
 		}
 		if err == nil && t.Of.FollowsTruncate && oid == t.OID && !relations[i].early && t.hadOtherColumns(d) {
 			err = f.readAgain(ctx, t, "one of its columns had the name of another")
+		} else if err == nil && t.Of.FollowsTruncate {
+			err = f.checkColumnNames(ctx, t, oid, d)
 		}
 		if err == nil && t.Definition == nil && oid == t.OID && d.QualifiedName != t.QualifiedName {
 			err = f.checkName(ctx, t)
