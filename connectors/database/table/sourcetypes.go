@@ -58,7 +58,9 @@ func (p *changesTable) SourceTypes(ctx context.Context) (map[string]*plan.Source
 	}
 	defer db.Close() // it has only read
 	found, err := p.textTypes(ctx, db)
-	maps.DeleteFunc(found, func(_ string, t *plan.SourceType) bool { return t.Class == plan.TextClass && t.Locale == "" })
+	maps.DeleteFunc(found, func(_ string, t *plan.SourceType) bool {
+		return t.Class == plan.TextClass && t.Locale == "" && !t.Varchar
+	})
 	return found, err
 }
 
@@ -106,6 +108,7 @@ func (p *changesTable) sourceType(ctx context.Context, db *database.DB, c ast.Co
 	t = &plan.SourceType{Name: row[1].String, Class: p.classOf(row[1].String, labels.Valid)}
 	t.Native = t.Class == plan.PaddedClass && c.Type.Kind == types.Char || t.Class == plan.JSONClass && c.Type.Mark() != "" ||
 		t.Name == "interval" && c.Type.Mark() == types.PostgresInterval
+	t.Varchar = p.attached && !p.isMySQL() && t.Name == "varchar" && !equality.Valid
 	if locale.Valid && !byteOrder.MatchString(locale.String) {
 		t.Locale = p.tableName().Name + "." + c.Name + " by the collation " + locale.String
 	}

@@ -338,7 +338,7 @@ func TestDialectRefusesByName(t *testing.T) {
 		"SELECT ext.max(x) FROM t":                                      "only for citext",
 		"SELECT x::citext = 'ann' FROM t":                               "type citext",
 		"SELECT round(sum(n / 3) / 7, 22) FROM t":                       "digits of this quotient",
-		"SELECT round(q / 7), q / 7 FROM (SELECT 1 / 3.0 q) u":          "digits of this quotient",
+		"SELECT round(q / 7), q / 7 FROM (SELECT sum(1 / 3.0) q) u":     "digits of this quotient",
 		"SELECT stddev(m / sign(-2.50)) FROM t":                         "digits of this quotient",
 		"SELECT '\u2003' ~ '\\s'":                                       "white space outside ASCII",
 		"SELECT ln(q) FROM (SELECT 1 / 3.0 q) u":                        "ROUND the result",

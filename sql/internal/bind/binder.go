@@ -21,6 +21,7 @@ type Binder struct {
 	now      time.Time // see pass.now
 	// ticksStamps is logical.Planner.TicksStamps.
 	ticksStamps bool
+	spelling    spelling
 }
 
 // New returns a binder. mode is asked for the Mode of a job that does, or does not, read the history of a table.
@@ -40,7 +41,7 @@ func (b *Binder) restart(n needs) {
 		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history), TicksStamps: b.ticksStamps},
 		catalog: b.catalog, withHistory: b.mode(true), needs: n,
 		scans: map[string]*logical.Node{}, planned: map[string]*sharedPlan{}, logs: map[string]map[string]*ast.CreateTable{},
-		joinOperands: map[*ast.TableRef]bool{}, now: b.now,
+		joinOperands: map[*ast.TableRef]bool{}, now: b.now, spelling: b.spelling,
 		needDomain: map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
 		shadowed: map[*ast.Query]map[string]bool{}, orderAsked: map[ast.TableExpr]bool{},
 	}
@@ -60,6 +61,10 @@ func (b *Binder) bind(q *ast.Query, once func(p *pass) ([]*logical.Node, error))
 		roots, err := once(b.last)
 		switch now := b.last.needs; {
 		case now.history != n.history:
+		case b.last.needsDecimals && b.spelling == spellingUntried:
+			b.spelling = spellingOn
+		case err != nil && b.spelling == spellingOn:
+			b.spelling = spellingFailed
 		case err != nil: // with all columns the error can say more, and a field of a ROW is found by its name alone
 			b.restart(needs{all: true, history: now.history, onlyVitalOrders: now.onlyVitalOrders})
 			b.last.complete = true
@@ -197,6 +202,9 @@ type pass struct {
 	revised map[*ast.Query]bool
 	// operands are the tables of the inner joins that are being reordered, planned ahead. See joinorder.go.
 	operands map[ast.TableExpr]rel
+	// needsDecimals says that an expression asks for a pass with spellingOn. See spelled.go.
+	needsDecimals bool
+	spelling      spelling
 }
 
 // needHistory records that the job reads the changes of a table, and not only its final rows. If operators block, the

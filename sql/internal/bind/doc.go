@@ -14,7 +14,8 @@
 // tree: needs.go and narrow.go prune columns by their names, and joinkeys.go and joinorder.go rewrite joins in batch
 // mode.
 // revised.go decides which subqueries stay compatible with the state of older releases, and standard.go where PostgreSQL's dialect
-// has other results than Flink's.
+// has other results than Flink's. floatkeys.go, varchars.go and spelled.go keep what that dialect knows of a value and the engine's types
+// do not.
 //
 // The files for the clauses have mutually recursive methods of one type, pass: a SELECT binds its FROM and its expressions, and both
 // bind queries. Package syntax has the functions that need no binder, and package logical derives the properties of nodes.

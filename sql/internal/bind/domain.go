@@ -72,7 +72,7 @@ func shadowedNames(d *domain, lifted []ast.Expr) map[string]bool {
 
 // distinctValues has each combination of values of some columns once.
 func (p *pass) distinctValues(n *logical.Node, columns []int) *logical.Node {
-	n = p.Pick(n, columns)
+	n = p.withFloatKeys(p.unspelled(p.Pick(n, columns)), logical.UpTo(len(columns)))
 	return p.Distinct(p.Alias(n, logical.WithoutTimeAttributes(n.Columns)), flow.Duration(p.Settings.TTL))
 }
 

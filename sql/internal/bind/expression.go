@@ -22,7 +22,7 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 	x := &expr.Scope{Env: p.Env()}
 	x.Replace = func(e ast.Expr) (expr.Expr, error) {
 		if c, f, ok := s.knows(e); ok {
-			return &expr.Column{Index: c, Name: f.Name, T: f.Type}, nil
+			return readColumn(c, f.Name, f.Type), nil
 		}
 		if isMapped(e) {
 			return p.typeCheck.bindMapped(e.(*ast.Call), x)
@@ -55,7 +55,7 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 				"the tables instead", r.Name.Last())
 		}
 		if len(f.rest) == 0 {
-			return &expr.Column{Index: f.column, Name: shownName(f.field), T: f.field.Type}, nil
+			return readColumn(f.column, shownName(f.field), f.field.Type), nil
 		}
 		field := numbered(r.At, f.column)
 		for _, part := range f.rest {
@@ -127,7 +127,8 @@ func (p *pass) bind(e ast.Expr, s *scope) (logical.Bound, error) {
 	if err != nil {
 		return logical.Bound{}, err
 	}
-	return p.withSourceType(p.ofExpr(x, e, s), e, s)
+	b, err := p.withSourceType(p.ofExpr(x, e, s), e, s)
+	return p.withVarchar(b, e, s), err
 }
 
 // ofExpr describes x, which is what e means in a scope.
@@ -249,6 +250,9 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 			n, k = p.WithColumn(n, args[i])
 		} else if n, k, err = p.extend(n, s, a); err != nil {
 			return n, out, err
+		}
+		if c.Distinct {
+			n, k = p.floatKey(n, k)
 		}
 		if inner, ok := a.(*ast.Call); ok && i == len(c.Args)-1 {
 			call.Nested = slices.Contains([]string{"JSON_OBJECT", "JSON_ARRAY", "JSON"}, strings.ToUpper(inner.Name.Last()))

@@ -105,7 +105,7 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 	}
 	totals := p.emptyTotals(g, len(refs), r.scope.outer)
 	r.node = p.computeInputs(r, g.keys, calls)
-	if r, err = p.withKeys(r, g); err != nil {
+	if r, err = p.withKeys(r, g, determined); err != nil {
 		return r, err
 	}
 	for _, c := range calls {
@@ -159,8 +159,8 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 // takesKeys reports whether g can group the rows of r by comparison keys. If not, the types that need those are refused.
 func (g *grouping) takesKeys(r rel) bool { return g.sets == nil && !r.scope.outer.general() }
 
-// withKeys gives r a column for each key of g, and notes those in g.columns.
-func (p *pass) withKeys(r rel, g *grouping) (_ rel, err error) {
+// withKeys gives r a column for each key of g, and notes those in g.columns. determined has the keys that follow from a primary key.
+func (p *pass) withKeys(r rel, g *grouping, determined []bool) (_ rel, err error) {
 	for i, k := range g.keys {
 		if err := p.noAggregate(k, "GROUP BY"); err != nil {
 			return r, err
@@ -176,6 +176,9 @@ func (p *pass) withKeys(r rel, g *grouping) (_ rel, err error) {
 			if err := p.checkKeys(k, "GROUP BY", r.node.Columns[column].Type); err != nil {
 				return r, err
 			}
+		}
+		if i >= len(determined) || !determined[i] {
+			r.node, column = p.floatKey(r.node, column)
 		}
 		g.columns = append(g.columns, column)
 	}

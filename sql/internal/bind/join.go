@@ -62,7 +62,7 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 	if t.Natural {
 		using = common(l.scope, r.scope)
 	}
-	if err := p.refuseDividedKeys(l.scope, r.scope, using, kind); err != nil {
+	if err := cmp.Or(refuseSpelledKeys(t, using, l.scope, r.scope), p.refuseDividedKeys(l.scope, r.scope, using, kind)); err != nil {
 		return rel{}, err
 	}
 	if len(using) > 0 {
@@ -230,8 +230,8 @@ func (p *pass) joined(l, r rel, kind logical.JoinKind, on []ast.Expr, t ast.Node
 			return rel{}, err
 		}
 		var i, k int
-		l.node, i = p.WithColumn(l.node, a)
-		r.node, k = p.WithColumn(r.node, b)
+		l.node, i = p.floatKey(p.WithColumn(l.node, a))
+		r.node, k = p.floatKey(p.WithColumn(r.node, b))
 		op.Keys[0], op.Keys[1], op.NullSafe = append(op.Keys[0], i), append(op.Keys[1], k), append(op.NullSafe, e.nullSafe)
 	}
 	if kind != logical.Inner {
@@ -282,7 +282,7 @@ func (p *pass) alike(e equal, l, r *scope, t ast.Node) (a, b logical.Bound, err 
 	if b, err = p.bind(e.r, r); err != nil {
 		return a, b, err
 	}
-	x, y := a.Field.Type, b.Field.Type
+	x, y := p.keyType(a.Field, b.Field.Type), p.keyType(b.Field, a.Field.Type)
 	if keyed, ok := p.keyedEquation(e, a.Field, b.Field); ok {
 		return p.alike(keyed, l, r, t)
 	}

@@ -29,6 +29,9 @@ func (p *pass) sortColumn(n *logical.Node, item ast.OrderItem, column int, break
 	if p.isKeyed(n.Columns[column], true) {
 		n, column = p.mappedColumn(n, column, p.sortingKey(n.Columns[column].Source))
 	}
+	if postgres.IsSpelled(n.Columns[column].Type) {
+		n, column = p.groupingColumn(n, column)
+	}
 	f := n.Columns[column]
 	p.typeCheck.checkSorted(item, f)
 	o, err := p.ordering(item, logical.Plain(column, f).X)

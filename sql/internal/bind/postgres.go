@@ -46,6 +46,8 @@ func (p *pass) postgresExpr(e ast.Expr, s *scope, x *expr.Scope) (expr.Expr, err
 	}
 	return postgres.Bind(e, postgres.Context{
 		Scope: x, Computed: computed, IsHstore: isHstore, RangeType: rangeType, ParameterType: p.Settings.ParameterType, Now: p.now,
+		ComparesAsChar: func(e ast.Expr) bool { return p.comparesAsChar(isVarchar(e, s)) },
+		NeedsDecimals:  func() { p.needsDecimals = p.mayLeaveFlinksPlan() },
 	})
 }
 

@@ -105,7 +105,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, inherits bool, oute
 			return nil, nil, err
 		}
 	}
-	out, by, err := p.projected(s, r, items, order, lifted, refs)
+	out, by, err := p.projected(s, r, items, order, lifted, refs, p.spells(selecting))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -121,9 +121,9 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, inherits bool, oute
 	return out, by, p.alive.check(tables)
 }
 
-// projected is the end of a SELECT: its items, DISTINCT, and the columns that others need behind them.
+// projected is the end of a SELECT: its items, DISTINCT, and the columns that others need behind them. spells is as in spelled.go.
 func (p *pass) projected(
-	s *ast.Select, r rel, items []ast.SelectItem, order []ast.OrderItem, lifted, refs []ast.Expr,
+	s *ast.Select, r rel, items []ast.SelectItem, order []ast.OrderItem, lifted, refs []ast.Expr, spells bool,
 ) (*result, []sortKey, error) {
 	r, err := p.expandSets(s, r, items)
 	if err != nil {
@@ -156,6 +156,11 @@ func (p *pass) projected(
 		if bounds[i], err = p.bind(e, r.scope); err != nil {
 			return nil, nil, err
 		}
+		if spells && i < len(items) && postgres.IsVague(bounds[i].Field.Type) {
+			if spelled, ok := p.spelled(e, r.scope); ok {
+				bounds[i] = spelled
+			}
+		}
 		fields[i] = bounds[i].Field
 		if i < len(items) {
 			fields[i].Name = nameOfItem(items[i], i)
@@ -164,7 +169,7 @@ func (p *pass) projected(
 	if !p.dialect.repeatsNames {
 		copy(fields, logical.UniqueNames(fields[:len(items)]))
 	}
-	n := p.Project(r.node, bounds, fields)
+	n := p.withFloatKeys(p.Project(r.node, bounds, fields), logical.UpTo(len(items) + len(refs))[len(items):])
 	if s.Distinct {
 		if err := p.checkKeys(s, "DISTINCT", slices.DeleteFunc(n.Types()[:len(items)], postgres.NeedsKey)...); err != nil {
 			return nil, nil, err

@@ -34,10 +34,11 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		return nil, at(s, "%s needs as many columns on both sides, and there are %d and %d", s.Op, l.fields, r.fields)
 	}
 	a, b := p.own(l), p.own(r)
+	a, b = p.spelledAlike(a, b, s.Op == "UNION" && l.hidden == 0 && p.spells(p.selecting))
 	to := make([]types.Type, len(a.Columns))
 	for i := range to {
 		x, y := postgres.BranchType(a.Columns[i].Type, s.L, i), b.Columns[i].Type
-		t, ok := p.commonType(x, y, false)
+		t, ok := p.unitedType(x, y)
 		if !ok {
 			return nil, at(s, "column %d of %s is %v on one side and %v on the other: CAST one of them", i+1, s.Op, x, y)
 		}
@@ -48,7 +49,8 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		to[i] = t
 	}
 	compared := slices.Clone(to[:l.fields])
-	byKeys := p.dialect.postgres && s.Op == "UNION" && l.hidden == 0 && slices.ContainsFunc(compared, postgres.NeedsKey)
+	byKeys := p.dialect.postgres && s.Op == "UNION" && l.hidden == 0 && slices.ContainsFunc(compared, postgres.NeedsKey) ||
+		slices.ContainsFunc(compared, postgres.IsSpelled)
 	if s.Op == "UNION" {
 		compared = slices.DeleteFunc(compared, func(t types.Type) bool { return s.All || byKeys && postgres.NeedsKey(t) })
 	}
@@ -61,9 +63,12 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	if b, err = p.cast(b, to, s); err != nil {
 		return nil, err
 	}
+	if s.Op != "UNION" || !s.All {
+		a, b = p.withFloatKeys(a, logical.UpTo(len(to))), p.withFloatKeys(b, logical.UpTo(len(to)))
+	}
 	n := &logical.Node{Kind: logical.KindUnion, Inputs: []*logical.Node{a, b}, Updating: a.Updating || b.Updating}
 	for i, c := range a.Columns {
-		c.Type, c.Source = to[i], eitherType(c.Source, b.Columns[i].Source)
+		c.Type, c.Source = to[i], unitedSource(c.Source, b.Columns[i].Source, postgres.IsUntyped(c.Type, s.L, i))
 		if c.Time != b.Columns[i].Time {
 			c.Time = logical.NoTime
 		}

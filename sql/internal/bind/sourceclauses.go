@@ -25,7 +25,7 @@ func (p *pass) isKeyed(f logical.Field, orders bool) bool {
 
 // groupsByKey reports whether equal values of f may have different bytes, and so are grouped by a key.
 func (p *pass) groupsByKey(f logical.Field) bool {
-	return p.isKeyed(f, false) || p.dialect.postgres && postgres.NeedsKey(f.Type)
+	return p.isKeyed(f, false) || p.dialect.postgres && postgres.NeedsKey(f.Type) || postgres.IsSpelled(f.Type)
 }
 
 // computedColumn appends the result of f for a column of n.
@@ -45,6 +45,8 @@ func (p *pass) groupingColumn(n *logical.Node, column int) (*logical.Node, int) 
 	switch f := n.Columns[column]; {
 	case p.isKeyed(f, false):
 		return p.mappedColumn(n, column, keyOf(f.Source))
+	case postgres.IsSpelled(f.Type):
+		return p.computedColumn(n, column, postgres.Unspelled)
 	case p.groupsByKey(f):
 		return p.computedColumn(n, column, func(x expr.Expr) expr.Expr {
 			key, _ := postgres.SortKey(x) // only json has none
@@ -58,7 +60,7 @@ func (p *pass) groupingColumn(n *logical.Node, column int) (*logical.Node, int) 
 func (p *pass) partitionColumn(r rel, e ast.Expr) (*logical.Node, int, error) {
 	n, column, err := p.extend(r.node, r.scope, e)
 	if err == nil {
-		n, column = p.groupingColumn(n, column)
+		n, column = p.floatKey(p.groupingColumn(n, column))
 	}
 	return n, column, err
 }
@@ -156,6 +158,8 @@ func (p *pass) groupByKeys(n *logical.Node, columns []int, determined []bool, ca
 		switch {
 		case p.isKeyed(f, false):
 			text = p.typeCheck.mapped(mapping{"TEXT", "", func(text string) (string, error) { return text, nil }}, text)
+		case postgres.IsSpelled(f.Type):
+			text = spelledColumn(text)
 		case !p.groupsByKey(f), i < len(determined) && determined[i]:
 			continue
 		}
@@ -175,6 +179,7 @@ func (p *pass) groupByKeys(n *logical.Node, columns []int, determined []bool, ca
 // outer query, for which a join later looks for identical text.
 func (p *pass) distinct(in *logical.Node, own int, ttl flow.Time) (*logical.Node, error) {
 	keys := logical.UpTo(len(in.Columns))
+	in = p.withFloatKeys(in, keys)
 	exact := slices.Concat(make([]bool, own), slices.Repeat([]bool{true}, len(keys)-own))
 	n, calls, shown, err := p.groupByKeys(in, keys, exact, nil)
 	if err != nil {

@@ -3,6 +3,7 @@ package bind
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -27,9 +28,10 @@ type typeCheck struct {
 	warn    func(text string)
 
 	tables   []string                          // the full names of all that the pass has met, in that order
-	columns  []map[string]*contract.SourceType // of each of those, the ones that are read and are no ordinary text
+	columns  []map[string]*contract.SourceType // of each of those, the ones that are read and are no plain text
 	mappings []mapping                         // see sourcekeys.go
 	casts    bool                              // the query has a cast to a type of the source, or an operator of one
+	varchars bool                              // it compares a varchar with a char(n): see varchars.go
 
 	currentEnums []*contract.SourceType // those whose labels have just come from their source
 	lacksLabel   func(t *contract.SourceType, label string) (lacks, known bool)
@@ -93,7 +95,7 @@ func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field
 	}
 	for i, f := range columns {
 		columns[i].Source = known[f.Name]
-		if !known[f.Name].IsText() {
+		if !known[f.Name].IsText() || known[f.Name].IsVarchar() {
 			c.columns[place][f.Name] = known[f.Name]
 		}
 	}
@@ -103,10 +105,16 @@ func (p *pass) noteSourceTypes(table *contract.Relation, columns []logical.Field
 
 // StoredTypes returns the contract.Settings.StoredTypes of the latest plan; nil if that does not depend on them.
 func (b *Binder) StoredTypes() []map[string]*contract.SourceType {
-	if b.last.typeCheck.mappings == nil && !b.last.typeCheck.casts {
+	c := &b.last.typeCheck
+	if c.mappings == nil && !c.casts && !c.varchars {
 		return nil
 	}
-	return b.last.typeCheck.columns
+	stored := slices.Clone(c.columns)
+	for i, columns := range c.columns {
+		stored[i] = maps.Clone(columns)
+		maps.DeleteFunc(stored[i], func(_ string, t *contract.SourceType) bool { return t.IsVarchar() && !c.varchars })
+	}
+	return stored
 }
 
 // checkStoredTypes fails unless the stored types are those of the tables that were met.

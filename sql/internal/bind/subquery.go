@@ -10,7 +10,9 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/internal/syntax"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // membership is a condition that asks whether a query has a row: EXISTS, IN, = ANY, < ALL and their like.
@@ -88,7 +90,7 @@ func (p *pass) semi(r rel, c ast.Expr) (out rel, ok bool, err error) {
 			return r, false, err
 		}
 		right := place(ast.At{Start: c.Pos(), End: c.Pos()}, 1, i)
-		left = p.placeOf(&r, a, left)
+		left = p.placeOf(&r, a, left, sub.node.Columns[i].Type)
 		eq := ast.Expr(&ast.Binary{Op: m.op, L: left, R: right})
 		if m.kind == logical.Anti { // the condition is not true if it is not known whether they are equal
 			for _, side := range []struct {
@@ -135,10 +137,15 @@ func (p *pass) beside(r rel, sub *logical.Node, kind logical.JoinKind, on []ast.
 	return rel{j.node, sc}, column, nil
 }
 
-// placeOf has an expression of the left of a join as a column named by its place.
-func (p *pass) placeOf(r *rel, b logical.Bound, e ast.Expr) ast.Expr {
-	var column int
-	r.node, column = p.WithColumn(r.node, b)
+// placeOf has an expression of the left of a join as a column named by its place. It is to be compared with the type other.
+func (p *pass) placeOf(r *rel, b logical.Bound, e ast.Expr, other types.Type) ast.Expr {
+	column := len(r.node.Columns)
+	retyped := b.Column >= 0 && b.Field.Source.IsVarchar() != r.node.Columns[b.Column].Source.IsVarchar() // by a cast that computes nothing
+	if other.Mark() == types.PostgresChar && p.comparesAsChar(retyped) {
+		r.node = p.Append(r.node, b)
+	} else {
+		r.node, column = p.WithColumn(r.node, b)
+	}
 	return place(ast.At{Start: e.Pos(), End: e.Pos()}, 0, column)
 }
 
@@ -261,7 +268,11 @@ func (p *pass) scalar(r rel, q *ast.Subquery) (rel, error) {
 	spec.AskedKeys = askedKeys(r.node, single)
 	if sub.ofNoRows != nil {
 		found := ast.When{Cond: numbered(q.At, column+len(n.Columns)-1), Then: numbered(q.At, column)}
-		if r.node, column, err = p.extend(r.node, &scope{}, &ast.Case{At: q.At, Whens: []ast.When{found}, Else: sub.ofNoRows}); err != nil {
+		var value ast.Expr = &ast.Case{At: q.At, Whens: []ast.When{found}, Else: sub.ofNoRows}
+		if postgres.IsSpelled(r.node.Columns[column].Type) {
+			value = spelledColumn(&ast.Operation{At: q.At, Name: "CASE", Args: []ast.Expr{found.Cond, found.Then, sub.ofNoRows}})
+		}
+		if r.node, column, err = p.extend(r.node, &scope{}, value); err != nil {
 			return r, err
 		}
 	}
@@ -377,7 +388,8 @@ func (p *pass) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, error
 	for _, k := range key {
 		columns, fields = append(columns, logical.Plain(k, sub.node.Columns[k])), append(fields, sub.node.Columns[k])
 	}
-	n := p.Distinct(p.Project(sub.node, columns, fields), flow.Duration(p.Settings.TTL))
+	n := p.withFloatKeys(p.unspelled(p.Project(sub.node, columns, fields)), logical.UpTo(len(columns)))
+	n = p.Distinct(n, flow.Duration(p.Settings.TTL))
 	for i := range on { // the key has moved
 		on[i] = syntax.ReplaceRefs(on[i], func(x *ast.Ref) ast.Expr {
 			f, ok := (&scope{side: 2, fields: sub.node.Columns}).placed(strings.TrimPrefix(x.Name.Parts[0], "\x00"))
@@ -392,7 +404,7 @@ func (p *pass) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, error
 		if err != nil {
 			return r, 0, err
 		}
-		on = append(on, &ast.Binary{At: in.At, Op: "=", L: p.placeOf(&r, b, in.X), R: place(in.At, 1, 1)})
+		on = append(on, &ast.Binary{At: in.At, Op: "=", L: p.placeOf(&r, b, in.X, sub.node.Columns[0].Type), R: place(in.At, 1, 1)})
 	}
 	r, column, err := p.beside(r, n, logical.LeftOuter, on, e)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/postgres"
 	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -25,7 +26,7 @@ func (p *pass) joinedUsing(l, r rel, kind logical.JoinKind, on []ast.Expr, using
 			j.scope.leaves[i].merged = append(slices.Clone(j.scope.leaves[i].merged), using...)
 		}
 	}
-	merges := len(using) > 0 && (kind == logical.RightOuter || kind == logical.FullOuter)
+	merges := len(using) > 0 && (kind == logical.RightOuter || kind == logical.FullOuter || p.widensKeys(l.scope, r.scope, using))
 	right := r.scope.moved(len(l.node.Columns))
 	if len(j.scope.leaves) > len(l.scope.leaves) { // the keys that the join has computed come between the two sides
 		first := j.scope.leaves[len(l.scope.leaves)].first
@@ -35,18 +36,28 @@ func (p *pass) joinedUsing(l, r rel, kind logical.JoinKind, on []ast.Expr, using
 		}
 	}
 	if merges {
-		return p.eitherSide(j, l.scope, right, using, t)
+		return p.eitherSide(j, l.scope, right, kind, using, t)
 	}
 	j.scope.usingFirst(l.scope, right, using)
 	return j, nil
 }
 
-// eitherSide has the columns of USING be those of the side that has the row, in joins where the left may lack it.
-func (p *pass) eitherSide(j rel, left, right *scope, using []string, t *ast.Join) (rel, error) {
+// eitherSide has the columns of USING be those of the side that has the row, in joins where the left may lack it, or where the
+// left's type is not the common one.
+func (p *pass) eitherSide(j rel, left, right *scope, kind logical.JoinKind, using []string, t *ast.Join) (rel, error) {
 	both := leaf{first: len(j.node.Columns)}
 	for _, name := range using {
 		a, _, _ := left.inLeaves([]string{name}, ast.Name{})  // equalColumns has checked the name
 		b, _, _ := right.inLeaves([]string{name}, ast.Name{}) // equalColumns has checked the name
+		if kind == logical.Inner || kind == logical.LeftOuter {
+			value, err := p.bind(widenedKey(a, b, kind, t), &scope{fields: j.node.Columns})
+			if err != nil {
+				return rel{}, err
+			}
+			value.Field.Name = name
+			j.node, both.columns = p.Append(j.node, value), append(both.columns, value.Field)
+			continue
+		}
 		n, _, err := p.extend(j.node, j.scope, &ast.Call{At: t.At, Name: ast.Name{At: t.At, Parts: []string{"COALESCE"}},
 			Args: []ast.Expr{p.mergedValue(j, a, b, t), p.mergedValue(j, b, a, t)}})
 		if err != nil {
@@ -70,6 +81,31 @@ func (p *pass) eitherSide(j rel, left, right *scope, using []string, t *ast.Join
 		}
 	}
 	return j, nil
+}
+
+// widensKeys reports whether PostgreSQL gives a column of USING the type of the right side.
+func (p *pass) widensKeys(left, right *scope, using []string) bool {
+	return p.dialect.postgres && slices.ContainsFunc(using, func(name string) bool {
+		a, _, _ := left.inLeaves([]string{name}, ast.Name{})  // equalColumns has checked the name
+		b, _, _ := right.inLeaves([]string{name}, ast.Name{}) // likewise
+		return postgres.Widens(a.field.Type, b.field.Type)
+	}) && p.standardizes("USING of different types")
+}
+
+// widenedKey returns the value of a column of USING in an inner or a left join. As in PostgreSQL, an inner join takes it from the
+// right if that is a numeric without a precision, and so needs no conversion.
+func widenedKey(left, right found, kind logical.JoinKind, t *ast.Join) ast.Expr {
+	switch {
+	case !postgres.Widens(left.field.Type, right.field.Type):
+		return numbered(t.At, left.column)
+	case kind == logical.Inner && right.field.Type.Kind == types.Decimal && right.field.Type.Interval != "":
+		return numbered(t.At, right.column)
+	}
+	to := types.Of(right.field.Type.Kind)
+	if to.Kind == types.Decimal {
+		to.Precision = 0 // a numeric without a precision
+	}
+	return postgres.Cast(t.At, numbered(t.At, left.column), to)
 }
 
 // common are the columns of NATURAL JOIN. One that is ambiguous is among them, so that the join refuses it. One that an
@@ -149,7 +185,7 @@ func (p *pass) correctsUsing() bool {
 }
 
 // refuseDividedKeys refuses a division of a column of USING that is an integer on only one side. PostgreSQL gives the column the common
-// type. Here it has the left one in an inner or a left join, and either in the conditions that are pushed down into an inner join.
+// type. Here it has the type of either side in the conditions that are pushed down into an inner or a left join.
 func (p *pass) refuseDividedKeys(left, right *scope, using []string, kind logical.JoinKind) error {
 	if !p.dialect.postgres || p.selecting == nil || kind > logical.LeftOuter {
 		return nil
@@ -160,7 +196,7 @@ func (p *pass) refuseDividedKeys(left, right *scope, using []string, kind logica
 		var division ast.Node
 		switch x, y := a.field.Type, b.field.Type; {
 		case x.IsWhole() && y.IsNumber() && !y.IsWhole():
-			division = divisionOf(name, p.selecting)
+			division = divisionOf(name, []any{p.selecting.Body.(*ast.Select).From, p.selecting.Body.(*ast.Select).Where})
 		case y.IsWhole() && x.IsNumber() && !x.IsWhole() && kind == logical.Inner:
 			division = divisionOf(name, p.selecting.Body.(*ast.Select).Where)
 		}

@@ -15,6 +15,8 @@ type SourceType struct {
 	Declared bool `json:"declared,omitempty"`
 	// Native says that PostgreSQL's dialect has the type, and that the column is of it.
 	Native bool `json:"native,omitempty"`
+	// Varchar says that ordinary text is a varchar of PostgreSQL, whose trailing blanks do not count beside a char(n).
+	Varchar bool `json:"varchar,omitempty"`
 
 	// Collation and Uncased are the arguments of collation.Find, if the planner can compare the values as their database does.
 	Collation string `json:"collation,omitempty"`
@@ -30,7 +32,7 @@ type TypeClass string
 
 // The classes. Values of all of them can be selected, counted and tested for NULL.
 const (
-	// TextClass is ordinary text with a Locale. It has no restrictions.
+	// TextClass is ordinary text with a Locale, or a Varchar. It has no restrictions.
 	TextClass TypeClass = "text"
 	// UUIDClass is compared and sorted like its text, but a constant has several spellings.
 	UUIDClass TypeClass = "uuid"
@@ -54,6 +56,24 @@ func (t *SourceType) Restricts(postgres bool) bool {
 
 // IsText reports whether the values are ordinary text, if they are strings at all.
 func (t *SourceType) IsText() bool { return t == nil || t.Class == TextClass }
+
+// IsVarchar returns Varchar.
+func (t *SourceType) IsVarchar() bool { return t != nil && t.Varchar }
+
+// AsVarchar returns t with another Varchar, if it is ordinary text.
+func (t *SourceType) AsVarchar(varchar bool) *SourceType {
+	switch {
+	case !t.IsText() || t.IsVarchar() == varchar:
+		return t
+	case t == nil:
+		return &SourceType{Name: "varchar", Class: TextClass, Varchar: true}
+	case t.Locale == "" && !varchar:
+		return nil
+	}
+	other := *t
+	other.Varchar = varchar
+	return &other
+}
 
 // Groups reports whether values are equal exactly if their texts are.
 func (t *SourceType) Groups() bool {

@@ -32,6 +32,8 @@ type value struct {
 	// argument is set for a parameter without a cast that is passed as a string. It may stand for JSON.
 	argument bool
 	spelled  bool
+	// node is what the value was bound from, or nil.
+	node ast.Expr
 	// printed is the column from which an interval was read. It serves where the text is enough, also for a value that is out of range.
 	printed expr.Expr
 	// scale is the most decimals of a numeric. varies says that some values have fewer, and vague that x does not tell how many.
@@ -39,6 +41,7 @@ type value struct {
 	varies, vague bool
 	// vagueOperands has vague of the dividend and the divisor, if x is a quotient.
 	vagueOperands [2]bool
+	doubtful      bool // x is a quotient that binder.doubtful counts
 	// plain and certainty are described in plainnumeric.go. A plain numeric is also vague.
 	plain     bool
 	certainty certainty
@@ -52,6 +55,10 @@ type Context struct {
 	Computed func(ast.Expr) bool
 	// IsHstore reports whether a string is a column that has the type hstore at its source.
 	IsHstore func(ast.Expr) bool
+	// ComparesAsChar reports whether a string without a length is a varchar, which a comparison with a char(n) converts to that type.
+	ComparesAsChar func(ast.Expr) bool
+	// NeedsDecimals is called if a quotient or a text is likely to fail unless its operands come from spelled columns.
+	NeedsDecimals func()
 	// RangeType returns the name of the type that a column has at its source if that is a range, and otherwise "".
 	RangeType func(ast.Expr) string
 	// ParameterType is that of the planner's settings.
@@ -63,6 +70,8 @@ type Context struct {
 type binder struct {
 	Context
 	at ast.Node // what is being bound
+	// doubtful counts the quotients for which to call NeedsDecimals.
+	doubtful int
 }
 
 // Owns reports whether the meaning of a node depends on the dialect.
@@ -95,10 +104,18 @@ func Bind(e ast.Expr, c Context) (x expr.Expr, err error) {
 		}
 	}()
 	b := &binder{Context: c, at: e}
-	if o, ok := e.(*ast.Operation); ok && o.Name == "SHOWN" {
-		return b.shown(b.bind(o.Args[0])), nil
+	switch o, ok := e.(*ast.Operation); {
+	case ok && o.Name == "SHOWN":
+		x = b.shown(b.bind(o.Args[0]))
+	case ok && o.Name == "SPELLED":
+		x = b.spelledColumn(b.bind(o.Args[0]))
+	default:
+		x = b.settle(b.own(e))
 	}
-	return b.settle(b.own(e)), nil
+	if b.doubtful > 0 {
+		b.NeedsDecimals()
+	}
+	return x, nil
 }
 
 func (b *binder) fail(format string, args ...any) {
@@ -124,10 +141,14 @@ func (b *binder) bind(e ast.Expr) value {
 			return value{x: &expr.Literal{Value: e.Text, T: text.Required()}}
 		}
 	}
+	var v value
 	if Owns(e) && !b.Computed(e) {
-		return b.own(e)
+		v = b.own(e)
+	} else {
+		v = b.of(must(expr.Bind(e, b.Scope)))
 	}
-	return b.of(must(expr.Bind(e, b.Scope)))
+	v.node = e
+	return v
 }
 
 func (b *binder) all(list ...ast.Expr) []value {
@@ -161,6 +182,9 @@ func (b *binder) own(e ast.Expr) value {
 
 // of gives an expression of the engine its type in PostgreSQL.
 func (b *binder) of(x expr.Expr) value {
+	if v, ok := b.ofUnspelled(x); ok {
+		return v
+	}
 	t := x.Type()
 	switch {
 	case t.Kind == types.TinyInt:

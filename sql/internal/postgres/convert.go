@@ -41,6 +41,11 @@ func widens(from, to types.Kind) bool {
 	})
 }
 
+// Widens reports whether the common type of x and y is that of y, and differs from x in more than the range of an integer.
+func Widens(x, y types.Type) bool {
+	return x.Kind != y.Kind && x.Kind != unknownKind && !y.IsWhole() && widens(x.Kind, y.Kind)
+}
+
 func isWhole(k types.Kind) bool    { return types.Of(k).IsWhole() }
 func isFloating(k types.Kind) bool { return types.Of(k).IsFloating() }
 func isNumber(k types.Kind) bool   { return types.Of(k).IsNumber() }
@@ -82,6 +87,11 @@ func BranchType(t types.Type, branch any, i int) types.Type {
 	}
 	t.Interval = ""
 	return t
+}
+
+// IsUntyped reports whether that column is such a literal.
+func IsUntyped(t types.Type, branch any, i int) bool {
+	return BranchType(t, branch, i).Interval == literalMark
 }
 
 // Common is the type of a column of UNION or VALUES, or of the keys of a join if they are compared. Numbers and times must be converted
@@ -181,6 +191,7 @@ func (b *binder) convert(v value, to types.Kind) value {
 		b.fail("the decimals of a numeric without a precision are not known: apply ROUND or trim_scale before it becomes text or JSON, %s",
 			plainAdvice)
 	case v.kind == types.Decimal && to == types.Varchar && v.vague:
+		b.NeedsDecimals()
 		b.fail("the decimals of this numeric are not known after a subquery or an aggregate: ROUND it before it becomes text")
 	case v.kind == types.Decimal:
 		v = b.spell(v)

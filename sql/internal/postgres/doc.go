@@ -10,5 +10,6 @@
 // Read bind.go first, then convert.go, which has the types and casts. operators.go, conditional.go, aggregates.go and frames.go resolve
 // the constructs with a syntax of their own, and functions.go those with signatures. The other files implement one kind of value each.
 // marked.go introduces json, jsonb and char(n), and plainnumeric.go a source's numeric without a precision.
-// ranges.go has ranges, which are text to the engine.
+// ranges.go has ranges, which are text to the engine. spelledcolumns.go and floatkeys.go serve the binder, for the numerics that a subquery
+// returns and for floats as keys.
 package postgres

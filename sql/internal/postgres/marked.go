@@ -178,8 +178,8 @@ func (b *binder) charsAsText(name string, args []value) {
 }
 
 // kindBesideChar is the kind in which a string is compared with a char(n). Only text keeps its trailing blanks.
-func kindBesideChar(v value) types.Kind {
-	if v.argument || v.x.Type().Length < types.MaxLength {
+func (b *binder) kindBesideChar(v value) types.Kind {
+	if v.argument || v.x.Type().Length < types.MaxLength || v.node != nil && b.ComparesAsChar(v.node) {
 		return charKind
 	}
 	return types.Varchar

@@ -194,7 +194,10 @@ func (b *binder) beforeRounding(v value, name string, decimals int) value {
 		return q.text()
 	}
 	lenient := expr.NewCall(strict.Name, strict.Detail, strict.Args, strict.T, true, func(*expr.Env) expr.Scalar { return quotient })
-	lenient.Unshared, v.x = true, lenient
+	if v.doubtful {
+		b.doubtful--
+	}
+	lenient.Unshared, v.x, v.doubtful = true, lenient, false
 	return v
 }
 

@@ -20,9 +20,9 @@ func (b *binder) operandKind(op string, l, r value) types.Kind {
 	k := l.kind
 	switch {
 	case l.kind == charKind && r.kind == types.Varchar:
-		return kindBesideChar(r)
+		return b.kindBesideChar(r)
 	case l.kind == types.Varchar && r.kind == charKind:
-		return kindBesideChar(l)
+		return b.kindBesideChar(l)
 	case l.kind == jsonbKind && r.argument:
 	case widens(l.kind, r.kind), l.argument && r.kind == jsonbKind:
 		k = r.kind
@@ -145,6 +145,10 @@ func (b *binder) numericArithmetic(op string, l, r value) value {
 	}
 	if op == "/" && v.plain || op != "%" && max(l.certainty, r.certainty) != exact {
 		return b.estimatedArithmetic(op, v, l, r)
+	}
+	v.doubtful = op == "/" && (l.needsDecimals() || r.needsDecimals())
+	if v.doubtful {
+		b.doubtful++
 	}
 	v.x = b.call("numeric "+op, text, func(a []types.Value) (types.Value, error) {
 		x, y := numericOf(a[0]), numericOf(a[1])
