@@ -90,7 +90,8 @@ func TestDivisionByTheQuotientOfASubquery(t *testing.T) {
 
 func TestAColumnOfUsingHasTheCommonType(t *testing.T) {
 	f := followSource(t, false, "")
-	f.exec(`CREATE TABLE d.a (id int PRIMARY KEY, k int, day date, g text); INSERT INTO d.a VALUES (1, 1, '2024-01-02', 'x'), (2, 3, NULL, 'x');
+	f.exec(`CREATE TABLE d.a (id int PRIMARY KEY, k int, day date, g text);
+		INSERT INTO d.a VALUES (1, 1, '2024-01-02', 'x'), (2, 3, NULL, 'x');
 		CREATE TABLE d.b (i int PRIMARY KEY, k numeric(4, 2), day timestamp, g text); INSERT INTO d.b VALUES (1, 1, '2024-01-02', 'x')`)
 	f.compare([]string{
 		"SELECT id, (k / 2)::text AS q, k::text, day::text, g, a.day::text AS own FROM d.a JOIN d.b USING (k, g, day)",

@@ -77,7 +77,8 @@ func (p *pass) comparesAsChar(varchar bool) bool {
 
 // keyType returns the type of the key f of a join, whose partner has the type other. A varchar beside a char(n) gets a length.
 func (p *pass) keyType(f logical.Field, other types.Type) types.Type {
-	if other.Mark() == types.PostgresChar && f.Type.Length == types.MaxLength && f.Type.Mark() == "" && p.comparesAsChar(f.Source.IsVarchar()) {
+	isText := f.Type.Length == types.MaxLength && f.Type.Mark() == ""
+	if isText && other.Mark() == types.PostgresChar && p.comparesAsChar(f.Source.IsVarchar()) {
 		f.Type.Length--
 	}
 	return f.Type
