@@ -91,10 +91,10 @@ func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 		v.due = flow.MaxTime
 		for s := range v.sides {
 			layout := j.side[s].layout
-			expire := func(row rowstore.Row) { j.expireRow(s, row) }
-			if v.paged(s) {
-				v.due = min(v.due, j.pagedSide(key, v, s).expire(now, expire))
+			if v.paged(s) { // its function escapes to the heap, so it must not be the one below
+				v.due = min(v.due, j.pagedSide(key, v, s).expire(now, func(row rowstore.Row) { j.expireRow(s, row) }))
 			}
+			expire := func(row rowstore.Row) { j.expireRow(s, row) }
 			if j.spec.Windows || j.spec.AtEnd {
 				// All rows expire at once, so one scan is cheapest. It needs a plain list: drop the bag's index, and the
 				// tombstones that removed rows have left.
