@@ -28,7 +28,8 @@
 //     keys there, largeframes.go reports the size of frames with wide rows, and vectors.go has the memory of the batches in flight.
 //   - scan.go, sharedscan.go and values.go are sources.
 //     scansplit.go generates the watermarks of a source. watermarkassigner.go
-//     generates watermarks downstream of a source, and watermarkdelay.go holds them back.
+//     generates watermarks downstream of a source, watermarkdelay.go holds them back, and
+//     watermarkclock.go takes them from the clock.
 //   - sink.go enforces a table's constraints, and sinkbuffer.go compacts upserts. upsertcalc.go is a Calc for upserts.
 //   - expand.go is GROUPING SETS, and unnest.go is UNNEST. retired.go keeps the UID of an operator that a plan has dropped.
 //   - retention.go, description.go and trace.go are how an operator declares its state's bound, names its columns in

@@ -38,6 +38,20 @@ type WindowSpec struct {
 	// Zone is the time zone in whose local time windows are aligned, for a TIMESTAMP_LTZ and for processing time. It is
 	// nil for a TIMESTAMP.
 	Zone *time.Location
+	// Clocked says, in processing time, that the input's watermarks come from a clock. They end the windows, and no row gets a time that
+	// they have passed. So the operators downstream can treat the windows as those of event time.
+	Clocked bool
+}
+
+// EndsByClock reports whether the operator ends the windows by its own clock, and not by watermarks.
+func (s *WindowSpec) EndsByClock() bool { return s.Rowtime < 0 && !s.Clocked }
+
+// ArrivalTime returns the time of a row in processing time, given the clock and the watermark. The two may come from different machines.
+func (s *WindowSpec) ArrivalTime(now, watermark flow.Time) int64 {
+	if s.Clocked {
+		return int64(max(now, watermark.Add(1)))
+	}
+	return int64(now)
 }
 
 // Columns returns the types of window_start, window_end and window_time.

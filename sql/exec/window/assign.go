@@ -49,6 +49,7 @@ type assigner struct {
 	out  exec.Out
 	unit int64 // units of the Rowtime column per millisecond; 0 for processing time
 	step stepWindows
+	wm   flow.Time // the current watermark
 
 	// Scratch memory for the current batch.
 	starts, ends, times []int64      // the three window columns
@@ -77,6 +78,7 @@ func (o *assigner) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // once for each of their windows.
 func (o *assigner) Open(ctx *operators.Context) error {
 	next := o.out.Next()
+	o.wm = ctx.RestoredWatermark
 	if o.spec.Rowtime >= 0 { // the index of the time column; -1 for processing time
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
@@ -88,7 +90,7 @@ func (o *assigner) Open(ctx *operators.Context) error {
 		if o.spec.Rowtime >= 0 {
 			rowtime = &b.Columns[o.spec.Rowtime]
 		} else {
-			now = int64(ctx.Clock.Now())
+			now = o.spec.ArrivalTime(ctx.Clock.Now(), o.wm)
 		}
 		if o.spec.Kind == opspec.Tumble && rowtime.Nulls == nil {
 			o.tumble(b, rowtime, now)
@@ -101,6 +103,12 @@ func (o *assigner) Open(ctx *operators.Context) error {
 		}
 	}
 	return nil
+}
+
+// Watermark implements operators.Operator.
+func (o *assigner) Watermark(w flow.Watermark) bool {
+	o.wm = max(o.wm, w.Time)
+	return true
 }
 
 // hasTimeColumn reports whether rows bring their event time. Otherwise windows are in processing time.

@@ -109,7 +109,7 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	if o.window.Kind == opspec.Session { // few sessions end at the same time, and those of a key are a gap apart
 		o.timers.Lookahead = flow.Time(o.window.Size)
 	}
-	if o.inProcessingTime() {
+	if o.window.EndsByClock() {
 		o.fired = flow.MinTime // the restored watermark says nothing about the clock
 	}
 	if o.spec.Partials {
@@ -177,7 +177,7 @@ func (o *paneAggregate) inProcessingTime() bool { return o.window.Rowtime < 0 }
 
 // scheduleWakeUp requests a call of ProcessingTime for the next processing-time window.
 func (o *paneAggregate) scheduleWakeUp() {
-	if o.inProcessingTime() {
+	if o.window.EndsByClock() {
 		o.timers.ScheduleWakeUp(o.ctx)
 	}
 }
@@ -376,12 +376,12 @@ func (o *paneAggregate) prefetchOldest(v *keyPanes) {
 
 // Watermark implements operators.Operator.
 func (o *paneAggregate) Watermark(w flow.Watermark) bool {
-	return o.inProcessingTime() || o.fireTimers(w.Time)
+	return o.window.EndsByClock() || o.fireTimers(w.Time)
 }
 
 // ProcessingTime implements operators.Operator.
 func (o *paneAggregate) ProcessingTime(now flow.Time) bool {
-	done := !o.inProcessingTime() || o.fireTimers(now)
+	done := !o.window.EndsByClock() || o.fireTimers(now)
 	o.scheduleWakeUp()
 	return done
 }

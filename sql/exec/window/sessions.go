@@ -141,14 +141,14 @@ func (o *sessionAssigner) inProcessingTime() bool { return o.spec.Rowtime < 0 }
 
 // scheduleWakeUp requests a call of ProcessingTime for the next processing-time session.
 func (o *sessionAssigner) scheduleWakeUp() {
-	if o.inProcessingTime() {
+	if o.spec.EndsByClock() {
 		o.timers.ScheduleWakeUp(o.ctx)
 	}
 }
 
 func (o *sessionAssigner) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
-	ms := int64(o.ctx.Clock.Now())
+	ms := o.spec.ArrivalTime(o.ctx.Clock.Now(), o.wm)
 	o.batchKeys.Find(o.key, b, o.spec.Partition, rows)
 	o.layout.Load(&o.input, b, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
@@ -263,12 +263,12 @@ func (o *sessionAssigner) fireTimers(now flow.Time) bool {
 	return done
 }
 
-// emitPaged emits rows from the tree of a session, and reports whether none is left. In event time it emits only some, so that the
-// operator can pause. In processing time no watermark tells the operators downstream to wait for the rest.
+// emitPaged emits rows from the tree of a session, and reports whether none is left. It emits only some, so that the operator can pause,
+// unless it goes by its own clock: then no watermark tells the operators downstream to wait for the rest.
 func (o *sessionAssigner) emitPaged(key string, s *session) bool {
 	for {
 		done := o.pages.drain(key, s.paged, func(rows *rowstore.List) { o.emitRows(s, rows) })
-		if done || !o.inProcessingTime() {
+		if done || !o.spec.EndsByClock() {
 			return done
 		}
 	}
@@ -289,12 +289,12 @@ func (o *sessionAssigner) emitRows(s *session, rows *rowstore.List) {
 // Watermark implements operators.Operator.
 func (o *sessionAssigner) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
-	return o.inProcessingTime() || o.fireTimers(w.Time)
+	return o.spec.EndsByClock() || o.fireTimers(w.Time)
 }
 
 // ProcessingTime implements operators.Operator.
 func (o *sessionAssigner) ProcessingTime(now flow.Time) bool {
-	if !o.inProcessingTime() {
+	if !o.spec.EndsByClock() {
 		return true
 	}
 	done := o.fireTimers(now)

@@ -6,8 +6,8 @@
 // name under which a savepoint has the state of an operator. It is a hash of strings that describe the node.
 //
 // Read node.go, then kind.go and ops.go, which say what a node computes. field.go, properties.go and state.go describe
-// its columns, its output and its state, and traverse.go walks a plan. calc.go, clockfilter.go, join.go, group.go, window.go and
-// rank.go create nodes, and derive their properties. expressions.go has the questions that all stages ask about expressions, and
+// its columns, its output and its state, and traverse.go walks a plan. calc.go, clockfilter.go, join.go, group.go, window.go,
+// windowclock.go and rank.go create nodes, and derive their properties. expressions.go has the questions about expressions, and
 // origin.go the names by which state refers to columns. empty.go and contradiction.go find the nodes that never have
 // rows. frozen.go has the strings that UIDs are made of.
 //

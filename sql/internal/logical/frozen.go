@@ -40,6 +40,7 @@ var kindNames = [numKinds]string{
 	KindRuntimeFilter:       "RuntimeFilter",
 	KindWatermarkAssigner:   "WatermarkAssigner",
 	KindWatermarkDelay:      "WatermarkDelay",
+	KindWatermarkClock:      "WatermarkClock",
 	KindWindowFunction:      "WindowTableFunction",
 	KindGroupAggregate:      "GroupAggregate",
 	KindLocalGroupAggregate: "LocalGroupAggregate",

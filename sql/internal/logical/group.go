@@ -80,6 +80,10 @@ func groupNode(kind Kind, in *Node, keys []int, calls []Call) (n *Node, aggregat
 
 // Aggregate creates a GROUP BY. Its columns are the keys, then the aggregates. ttl applies unless the groups are windows.
 func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl flow.Time) *Node {
+	byClock := false
+	if in.Windows.within(keys) && in.Windows.Proctime {
+		in, byClock = p.endByWatermarks(in)
+	}
 	in, keys, calls = p.narrowGroups(in, keys, calls)
 	n, aggregates := groupNode(KindGroupAggregate, in, keys, calls)
 	spec := &GroupOp{GroupSpec: opspec.GroupSpec{
@@ -88,10 +92,10 @@ func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl
 	n.Op, n.Updating, n.MayBlock = spec, true, p.Mode.Blocking
 	w := in.Windows
 	switch {
-	case w.complete() && slices.Contains(keys, w.Start) && slices.Contains(keys, w.End):
+	case w.within(keys):
 		p.ignoreTTL(ttl)
 		n.Kind, n.Updating = KindWindowAggregate, false
-		spec.DueColumn, spec.Early, spec.ProcessingTime, spec.TTL = w.End, 1, w.Proctime, 0
+		spec.DueColumn, spec.Early, spec.ProcessingTime, spec.TTL = w.End, 1, byClock, 0
 		spec.Zone = w.Zone
 		n.Windows = &Windows{slices.Index(keys, w.Start), slices.Index(keys, w.End), slices.Index(keys, w.Time), w.Zone, w.Proctime}
 		if t := n.Windows.Time; t >= 0 {

@@ -31,6 +31,7 @@ const (
 
 	KindWatermarkAssigner // generates the watermarks of a StreamScan
 	KindWatermarkDelay    // holds watermarks back after an interval join
+	KindWatermarkClock    // makes processing time the watermark, for the windows that follow
 	KindWindowFunction    // is TUMBLE, HOP, CUMULATE or SESSION
 
 	// Aggregations and set operations.

@@ -206,6 +206,9 @@ type CustomOp struct{ Name string }
 // DelayOp holds watermarks back.
 type DelayOp struct{ By flow.Time }
 
+// ClockOp replaces watermarks by processing time.
+type ClockOp struct{}
+
 type (
 	// SortOp is ORDER BY or LIMIT in batch mode.
 	SortOp opspec.SortSpec

@@ -25,6 +25,11 @@ type Windows struct {
 // complete reports whether both bounds are there, so that the window of each row is known. w may be nil.
 func (w *Windows) complete() bool { return w != nil && w.Start >= 0 && w.End >= 0 }
 
+// within reports whether both bounds are among some columns. w may be nil.
+func (w *Windows) within(columns []int) bool {
+	return w.complete() && slices.Contains(columns, w.Start) && slices.Contains(columns, w.End)
+}
+
 // UniqueBy reports whether no two rows of n are equal in the columns of key: that is, key contains a unique key of n.
 func UniqueBy(n *Node, key []int) bool {
 	return slices.ContainsFunc(n.UniqueKeys, func(unique []int) bool { return ContainsAll(key, unique) })

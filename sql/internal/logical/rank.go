@@ -42,7 +42,7 @@ func (p *Planner) Rank(in *Node, partition []int, by []rowdata.Order, offset, en
 		if len(partition) == 0 && end < math.MaxInt {
 			n.Limit = max(end, 1)
 		}
-	case w.complete() && slices.Contains(partition, w.Start) && slices.Contains(partition, w.End) && !w.Proctime && !in.Updating:
+	case w.within(partition) && !w.Proctime && !in.Updating:
 		spec.DueColumn, spec.Early, spec.Zone, spec.TTL = w.End, 1, w.Zone, 0
 		n.Updating, n.Kind = false, KindWindowRank
 	case time != NoTime && end == 1 && !in.Updating:

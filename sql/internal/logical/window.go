@@ -98,7 +98,7 @@ func wholeSessions(in, function *Node, keys []int) bool {
 // paneFunction is the window function below a GROUP BY that can go by panes, and the keys that are not of the window; nil for none.
 func (p *Planner) paneFunction(in *Node, keys []int, calls []Call) (function *Node, others []int) {
 	w := in.Windows
-	if !w.complete() || !slices.Contains(keys, w.Start) || !slices.Contains(keys, w.End) {
+	if !w.within(keys) {
 		return nil, nil
 	}
 	function = windowBelow(in)

@@ -37,6 +37,7 @@ var wordings = map[logical.Kind]wording{
 	logical.KindRuntimeFilter:       {"runtime filter", "", nil, true},
 	logical.KindWatermarkAssigner:   {"watermarks", "of", tablesRead, true},
 	logical.KindWatermarkDelay:      {"delay watermarks", "", nil, true},
+	logical.KindWatermarkClock:      {"watermarks from the clock", "", nil, true},
 	logical.KindWindowFunction:      {"", "", plainText, false},
 	logical.KindGroupAggregate:      {"aggregate", "by", groupedColumns, false},
 	logical.KindLocalGroupAggregate: {"pre-aggregate", "by", groupedColumns, false},

@@ -151,7 +151,7 @@ func configure(node *jobgraph.Node, op logical.Op) {
 		}
 	case *logical.RecordsOp:
 		op.Options(node)
-	case *logical.DelayOp, *logical.WatermarkOp: // they make watermarks of their own
+	case *logical.ClockOp, *logical.DelayOp, *logical.WatermarkOp: // they make watermarks of their own
 		node.NoChainBefore = true
 	case *logical.ProcessOp:
 		node.NoChainBefore = true

@@ -117,6 +117,8 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(remote.NewProcess, op.ProcessSpec)
 	case *logical.PredictOp:
 		return func() operators.Operator { return op.Model.Make(op.Args, n.Types()) }
+	case *logical.ClockOp:
+		return func() operators.Operator { return exec.NewWatermarkClock(n.Types()) }
 	case *logical.DelayOp:
 		return func() operators.Operator { return exec.NewWatermarkDelay(n.Types(), op.By) }
 	case *logical.ChangelogOp:
