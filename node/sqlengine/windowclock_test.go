@@ -60,3 +60,20 @@ func TestAnOlderPlanWarnsOfPartialWindows(t *testing.T) {
 		t.Errorf("no warning: %s", out)
 	}
 }
+
+// The event times are in 1970, so the watermark of a clock would make all rows late.
+func TestEventTimeBelowAGroupOfProcessingTime(t *testing.T) {
+	const table = `CREATE TABLE e (id INT, ts AS TO_TIMESTAMP_LTZ(CAST(id AS BIGINT) * 1000, 3), pt AS PROCTIME(),
+		WATERMARK FOR ts AS ts - INTERVAL '5' SECOND) WITH ('connector' = 'datagen', 'rows-per-second' = '200',
+		'fields.id.kind' = 'sequence', 'fields.id.start' = '1', 'fields.id.end' = '60');`
+	const windows = "TABLE(TUMBLE(TABLE e, DESCRIPTOR(pt), INTERVAL '0.1' SECOND))"
+	for _, from := range []string{
+		"(SELECT *, SUM(id) OVER (ORDER BY ts) AS s FROM " + windows + ") WHERE s > 0",
+		windows + " WHERE window_start < window_end AND (CURRENT_WATERMARK(ts) IS NULL OR ts > CURRENT_WATERMARK(ts))",
+	} {
+		out := transcript(t, sql.Config{}, table+"SELECT SUM(n) FROM (SELECT COUNT(*) AS n FROM "+from+" GROUP BY window_start, window_end)")
+		if !strings.HasSuffix(out, "\n60\n") {
+			t.Errorf("%s does not count 60 rows: %s", from, out)
+		}
+	}
+}

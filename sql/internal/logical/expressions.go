@@ -91,6 +91,18 @@ func Unpushable(c expr.Expr) bool {
 		expr.Remotes(c) != nil
 }
 
+// ReadsWatermark reports whether any of some expressions calls CURRENT_WATERMARK.
+func ReadsWatermark(all []expr.Expr) (reads bool) {
+	for _, x := range all {
+		expr.Walk(x, func(x expr.Expr) bool {
+			call, ok := x.(*expr.Call)
+			reads = reads || ok && call.Name == "CURRENT_WATERMARK"
+			return true
+		})
+	}
+	return reads
+}
+
 // IsVolatile reports whether x is non-deterministic, or reads a marked column.
 func IsVolatile(x expr.Expr, marks []bool) bool {
 	return !expr.IsDeterministic(x) || marks != nil && slices.ContainsFunc(expr.Columns(x), func(c int) bool { return marks[c] })

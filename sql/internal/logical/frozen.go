@@ -22,6 +22,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/aggregate"
+	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
 // kindNames has the name of each kind, which is Flink's where Flink has the operator.
@@ -229,6 +230,15 @@ func (n *Node) MarkSplit(joins []*Node) {
 	for _, join := range joins {
 		n.State.Parameters += " " + ShortHash(join.Identity(false))
 	}
+}
+
+// markClocked gives an operator whose watermarks come from a clock its own UID. The state of another has a watermark of event time, which
+// may be ahead of the clock.
+func (n *Node) markClocked() { n.State.Parameters += ", clocked" }
+
+// windowDigest is the Digest of a window. Materialized tables store a hash of it, so it lists the fields that it had in release 0.5.
+func windowDigest(s *opspec.WindowSpec) string {
+	return fmt.Sprintf("{%v %v %d %d %d %d %v %v}", s.Kind, s.Types, s.Rowtime, s.Size, s.Step, s.Offset, s.Partition, s.Zone)
 }
 
 // TableList returns the names of the tables upstream of n, separated by commas.

@@ -97,6 +97,9 @@ func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl
 		n.Kind, n.Updating = KindWindowAggregate, false
 		spec.DueColumn, spec.Early, spec.ProcessingTime, spec.TTL = w.End, 1, byClock, 0
 		spec.Zone = w.Zone
+		if w.Proctime && !byClock {
+			n.markClocked()
+		}
 		n.Windows = &Windows{slices.Index(keys, w.Start), slices.Index(keys, w.End), slices.Index(keys, w.Time), w.Zone, w.Proctime}
 		if t := n.Windows.Time; t >= 0 {
 			n.Columns[t].Time = in.Columns[w.Time].Time

@@ -33,7 +33,7 @@ func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
 		n.State.Parameters = fmt.Sprint(spec.Size)
 		n.KeyBy(spec.Partition)
 	}
-	n.Digest, n.Op, n.reads = fmt.Sprint(spec), (*WindowOp)(&spec), []int{column}
+	n.Digest, n.Op, n.reads = windowDigest(&spec), (*WindowOp)(&spec), []int{column}
 	return n
 }
 
@@ -160,6 +160,6 @@ func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, o
 	n.Windows, n.UniqueKeys = &Windows{k, k + 1, k + 2, w.Zone, w.Proctime}, [][]int{UpTo(k + 2)}
 	n.Op = spec
 	n.State.Parameters = fmt.Sprint(window.Kind, window.Size, window.Step, window.Offset, w.Proctime)
-	n.Text, n.Digest = fmt.Sprintf(paneText, function.Text, n.Text), n.Digest+fmt.Sprint(window)
+	n.Text, n.Digest = fmt.Sprintf(paneText, function.Text, n.Text), n.Digest+windowDigest(&window)
 	return p.Pick(n, columns), true
 }

@@ -53,14 +53,10 @@ func clocked(n *Node) *Node {
 		spec := *op
 		spec.Window.Clocked, c.Op = true, &spec
 		return behindClock(&c)
-	case *RankOp:
-		if op.DueColumn >= 0 {
-			return nil
-		}
 	}
 	if n.Kind == KindWindowAggregate { // endByWatermarks has made its input
 		return n
-	} else if len(n.Inputs) != 1 && n.Kind != KindUnion {
+	} else if !ignoresEventTime(n) {
 		return nil
 	}
 	c.Inputs = make([]*Node, len(n.Inputs))
@@ -76,9 +72,24 @@ func clocked(n *Node) *Node {
 	return &c
 }
 
+// ignoresEventTime reports whether n is known to give the same rows with any watermarks.
+func ignoresEventTime(n *Node) bool {
+	switch op := n.Op.(type) {
+	case *RankOp:
+		return op.DueColumn < 0
+	case *OverOp:
+		return op.Time == ByArrival
+	case *LookupJoinOp:
+		return !ReadsWatermark(op.Conditions)
+	}
+	passing := []Kind{KindAlias, KindUnion, KindCalc, KindCorrelate, KindExpand, KindPredict}
+	return slices.Contains(passing, n.Kind) && !ReadsWatermark(n.Expressions)
+}
+
 // behindClock inserts a clock between n and its input, and returns n.
 func behindClock(n *Node) *Node {
 	in := n.Inputs[0]
+	n.markClocked()
 	n.Inputs = []*Node{{
 		Kind: KindWatermarkClock, Inputs: []*Node{in}, Columns: in.Columns, Op: &ClockOp{}, Digest: "clock",
 		Updating: in.Updating, UniqueKeys: in.UniqueKeys,

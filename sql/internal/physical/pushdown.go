@@ -231,16 +231,12 @@ func (d demand) beforeProjection(columns []expr.Expr, width int) demand {
 // use adds what an expression reads.
 func (d *demand) use(x expr.Expr) {
 	expr.Walk(x, func(x expr.Expr) bool {
-		switch x := x.(type) {
-		case *expr.Column:
-			if d.columns != nil {
-				d.columns[x.Index] = true
-			}
-		case *expr.Call:
-			d.watermarks = d.watermarks || x.Name == "CURRENT_WATERMARK"
+		if c, ok := x.(*expr.Column); ok && d.columns != nil {
+			d.columns[c.Index] = true
 		}
 		return true
 	})
+	d.watermarks = d.watermarks || logical.ReadsWatermark([]expr.Expr{x})
 }
 
 // prunedProjection returns a projection that computes only the rows and columns that are used, or nil if all are.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/exec/opspec"
-	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
@@ -25,23 +24,15 @@ func observesWatermarks(n *logical.Node, ordered bool) bool {
 	case *logical.OverOp:
 		return ordered
 	case *logical.TemporalJoinOp:
-		return ordered || readsWatermark(op.Conditions)
+		return ordered || logical.ReadsWatermark(op.Conditions)
 	case *logical.MatchOp:
-		return ordered || readsWatermark(slices.Concat(op.Conditions, op.Values))
+		return ordered || logical.ReadsWatermark(slices.Concat(op.Conditions, op.Values))
 	case *logical.JoinOp: // rows without a match come at a watermark, and the others at once
-		return op.Time != nil && op.Kind != opspec.Inner || readsWatermark(op.Conditions)
+		return op.Time != nil && op.Kind != opspec.Inner || logical.ReadsWatermark(op.Conditions)
 	case *logical.LookupJoinOp:
-		return readsWatermark(op.Conditions)
+		return logical.ReadsWatermark(op.Conditions)
 	}
-	return readsWatermark(n.Expressions)
-}
-
-func readsWatermark(all []expr.Expr) bool {
-	var d demand
-	for _, x := range all {
-		d.use(x)
-	}
-	return d.watermarks
+	return logical.ReadsWatermark(n.Expressions)
 }
 
 // ignoresOrder reports whether a node treats each row by itself.
