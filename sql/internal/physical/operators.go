@@ -133,10 +133,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.MaterializerOp:
 		return creating(changelog.NewUpsertMaterializer, *c.last)
 	case *logical.WatermarkOp:
-		spec := op.ScanSpec
-		spec.Calc.Types, spec.Watermark, spec.Coalesce = n.Types(), p.kernel(op.WatermarkExpr), !c.used.downstream.seesEachWatermark
-		spec.Calc.OnError, spec.Calc.Deletion = p.calcPolicy(n), p.deletion(n)
-		return creating(exec.NewWatermarkAssigner, spec)
+		return p.watermarkFactory(n, op)
 	case *logical.SinkOp:
 		return sinkFactory(n, op)
 	case *logical.RecordsOp:
@@ -145,6 +142,13 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return op
 	}
 	panic(fmt.Sprintf("physical: %s has no operator for %T", n.Kind, n.Op))
+}
+
+func (p *Plan) watermarkFactory(n *logical.Node, op *logical.WatermarkOp) factory {
+	spec := op.ScanSpec
+	spec.Calc.Types, spec.Watermark, spec.Coalesce = n.Types(), p.kernel(op.WatermarkExpr), !p.of(n).used.downstream.seesEachWatermark
+	spec.Calc.OnError, spec.Calc.Deletion = p.calcPolicy(n), p.deletion(n)
+	return creating(exec.NewWatermarkAssigner, spec)
 }
 
 func (p *Plan) groupFactory(n *logical.Node, op *logical.GroupOp) factory {
