@@ -203,7 +203,7 @@ func sizeOf(v *checkpoint.VertexState) (size int64) {
 	return size
 }
 
-// loadedManifest is what all tables of a job need of its checkpoint.
+// loadedManifest is a parsed checkpoint, which all tables of its job share.
 type loadedManifest struct {
 	*checkpoint.Manifest
 	progress [][]cdcprogress.Progress // of the splits of each of its Sources

@@ -32,7 +32,7 @@ type value struct {
 	// argument is set for a parameter without a cast that is passed as a string. It may stand for JSON.
 	argument bool
 	spelled  bool
-	// node is what the value was bound from, or nil.
+	// node is the syntax tree of the value, or nil.
 	node ast.Expr
 	// printed is the column from which an interval was read. It serves where the text is enough, also for a value that is out of range.
 	printed expr.Expr
