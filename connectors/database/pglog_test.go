@@ -119,6 +119,12 @@ var postgresLogCases = map[string]func(c *changeCase){
 			c.t.Errorf("the table was not read again: %v", m.counts)
 		}
 	},
+	"log_of_old_rows_before_a_default": func(c *changeCase) { // a value beside the key would make an old row look whole
+		m := c.startedLog("CREATE TABLE w (id INT PRIMARY KEY, n INT); ALTER TABLE w REPLICA IDENTITY FULL; INSERT INTO w VALUES (1, NULL)")
+		m.lists([]string{
+			"DELETE FROM t; DELETE FROM w", "ALTER TABLE t ADD a INT DEFAULT 7; ALTER TABLE w ADD a INT DEFAULT 7",
+		}, "delete t 1,NULL,NULL,NULL", "delete w 1,NULL,7")
+	},
 	"log_of_dropped_and_exchanged_tables": func(c *changeCase) {
 		m := c.startedLog("CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b (id INT PRIMARY KEY)")
 		m.lists([]string{

@@ -335,6 +335,9 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	row := r.tuple(m, &f.slab)
 	if form != 'N' {
 		old = row
+		if len(r.added) > 0 && !r.logsWhole(form) {
+			r.clearAdded(old)
+		}
 		if letter != 'D' {
 			m.take(1)
 			logged = *m
@@ -347,7 +350,7 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	// A change is unidentified if the log does not say which row it affects: it lacks the key or, in a table without a key, the whole
 	// row.
 	unidentified := len(keyAt) == 0 && (letter != 'I' && form != 'O' || slices.Contains(old, capture.Omitted))
-	f.wholeOld = form == 'O' && !slices.Contains(old, capture.Omitted) && (!t.Partitioned || len(keyAt) == 0)
+	f.wholeOld = r.logsWhole(form) && !slices.Contains(old, capture.Omitted)
 	// The new row omits large values that have not changed. The old row may have them.
 	for i, v := range old {
 		if row[i] == capture.Omitted && v != nil { // an omitted value is never NULL, but a partition may log a key as a "whole" row

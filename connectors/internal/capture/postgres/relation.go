@@ -64,6 +64,31 @@ func (r *pgRelation) tuple(m *message, slab *capture.RowSlab) []*string {
 	return row
 }
 
+// logsWhole reports whether an old row of the given form has all columns. A partition may log its key as a "whole" row.
+func (r *pgRelation) logsWhole(form uint64) bool {
+	return form == 'O' && (!r.table.Partitioned || len(r.table.Of.KeyAt) == 0)
+}
+
+// clearAdded sets the added columns of an old row to NULL if the log has only its key. With a value beside the key, a consumer would
+// take it for a whole row, and retract one that never existed.
+func (r *pgRelation) clearAdded(old []*string) {
+	keyAt, lacksValues := r.table.Of.KeyAt, false
+	for i, v := range old {
+		if r.places[i] < 0 || slices.Contains(keyAt, i) {
+			continue
+		}
+		if v != nil {
+			return
+		}
+		lacksValues = true
+	}
+	for _, i := range r.added {
+		if lacksValues && !slices.Contains(keyAt, i) {
+			old[i] = nil
+		}
+	}
+}
+
 // describe handles a Relation message, and sets f.relations[oid] for the changes that follow. The server sends one
 // before a relation's first change on a connection, and again after DDL. describe returns capture.ErrNewSession if the
 // message shows that the session's definition of the table is out of date.
