@@ -40,8 +40,8 @@ type ChangesConfig struct {
 	// FollowsTruncate does the same if DDL may have changed keys or removed rows. Reloads implies it. Without it, such DDL causes a
 	// warning and a new snapshot, and the rows with old keys stay downstream.
 	FollowsTruncate bool
-	// ReloadsAfterStatements does the same, with Reloads, after each write that MySQL has logged as a statement. Such a write may change
-	// the table through a view, a trigger or a function. The source fails if that takes more than ten snapshots within an hour.
+	// ReloadsAfterStatements does the same after each write that MySQL has logged as a statement, and needs Reloads. Such a write may
+	// change the table through a view, a trigger or a function. The source fails if that takes more than ten snapshots within an hour.
 	ReloadsAfterStatements bool
 	// RefusesCascades fails the source if its one Table of MySQL has or gets a cascading foreign key, whose effects are not logged.
 	RefusesCascades bool
@@ -121,6 +121,8 @@ func (s *changeSource) Check() error {
 		return errors.New("database: Keyless needs Columns, and no Key")
 	case (s.Keyless || s.Reloads || s.FollowsTruncate) && (s.Table == "" || s.SkipSnapshot):
 		return errors.New("database: a table that has no key, or is reloaded, needs its snapshot and cannot be selected by a pattern")
+	case s.ReloadsAfterStatements && !s.Reloads:
+		return errors.New("database: ReloadsAfterStatements needs Reloads")
 	case s.Schema != "" && !strings.HasPrefix(s.Table, s.Schema+"."):
 		return fmt.Errorf("database: Table %q must begin with Schema %q and a dot", s.Table, s.Schema)
 	case s.SnapshotOnly && s.SkipSnapshot:
@@ -169,7 +171,7 @@ func toChange(e *capture.Item, restored bool, c *Change) bool {
 func newSelection(c *ChangesConfig) (s *capture.Selection, err error) {
 	s = &capture.Selection{Table: c.Table, Tables: c.Tables, SkipSnapshot: c.SkipSnapshot, Start: c.Start}
 	s.Keyless, s.Reloads, s.CheckType = c.Keyless, c.Reloads, c.CheckType
-	s.Schema, s.ReloadsAfterStatements = c.Schema, c.ReloadsAfterStatements && c.Reloads
+	s.Schema, s.ReloadsAfterStatements = c.Schema, c.ReloadsAfterStatements
 	s.FollowsTruncate = c.FollowsTruncate || c.Reloads
 	s.RefusesCascades = c.RefusesCascades && c.Table != ""
 	s.Read(c.Columns, c.Key)

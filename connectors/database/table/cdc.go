@@ -39,6 +39,7 @@ type changesTable struct {
 	exact    bool               // the option scan.excess-digits is fail
 
 	refusesCascades bool // the option scan.cascades is fail
+	reloadsIndirect bool // the option scan.indirect-writes is reload
 }
 
 func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
@@ -69,8 +70,11 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	}
 	p.binlog = o.String("binlog.name")
 	p.refusesCascades = o.String("scan.cascades") == "fail" || !o.Has("scan.cascades") && o.Bool("scan.attached")
-	p.config.ReloadsAfterStatements = o.String("scan.indirect-writes") == "reload"
+	p.reloadsIndirect = o.String("scan.indirect-writes") == "reload"
 	p.selectTables(o, "database_name", db, table)
+	if !p.attached {
+		o.Ignore("scan.indirect-writes", "only the tables of an attached database are read again")
+	}
 	if o.Has("server-time-zone") {
 		var err error
 		if p.zone, err = connector.ParseZone(o.String("server-time-zone")); err != nil {

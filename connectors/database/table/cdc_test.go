@@ -61,6 +61,28 @@ func connect(t *testing.T, create string) (*ast.CreateTable, connector.Connector
 	return def, c, err
 }
 
+func TestReloadsAfterStatementsNeedAnAttachedTable(t *testing.T) {
+	for attached, want := range map[bool][]string{true: nil, false: {"scan.indirect-writes"}} {
+		parsed, err := parser.Parse(fmt.Sprintf(`CREATE TABLE t (id INT, PRIMARY KEY (id) NOT ENFORCED) WITH ('connector' = 'mysql-cdc',
+			'hostname' = 'db', 'username' = 'ann', 'database-name' = 'shop', 'table-name' = 't', 'scan.indirect-writes' = 'reload',
+			'scan.attached' = '%t')`, attached))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var ignored []string
+		env := connector.Env{Ignored: func(keys []string, _ string) { ignored = append(ignored, keys...) }}
+		c, err := connector.New([]string{"t"}, parsed[0].Statement.(*ast.CreateTable), env)
+		if err != nil || !slices.Equal(ignored, want) {
+			t.Fatalf("attached %t: the ignored options are %q, want %q; error: %v", attached, ignored, want, err)
+		}
+		config := c.(*changesTable).config
+		config.ReloadsAfterStatements = true
+		if err := database.Changes(config).Check(); err == nil || !strings.Contains(err.Error(), "needs Reloads") {
+			t.Errorf("ReloadsAfterStatements without Reloads: %v", err)
+		}
+	}
+}
+
 func TestTheStricterOfTwoTLSModesApplies(t *testing.T) {
 	for _, modes := range [][3]string{
 		{"VERIFY_IDENTITY", "disabled", "true"}, {"VERIFY_IDENTITY", "preferred", "true"}, {"DISABLED", "required", "skip-verify"},

@@ -97,7 +97,7 @@ func newSharedSource(members []plan.SharedMember) (connectors.Source[column.Batc
 		config.FollowsTruncate = m.Truncate != nil && !config.SkipSnapshot && config.Table != ""
 		config.Reloads = config.FollowsTruncate && table.attached
 		if config.Reloads {
-			config.CheckType = table.checkType
+			config.CheckType, config.ReloadsAfterStatements = table.checkType, table.reloadsIndirect
 		}
 		configs[id], s.places[id] = config, i
 	}
