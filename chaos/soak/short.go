@@ -92,11 +92,21 @@ func (r *run) runShortJob(ctx context.Context, n int) error {
 		return fmt.Errorf("it is %s instead of %s: %s", j.State, ending, j.Reason)
 	}
 	if savepoint != "" {
-		if err := r.client.RemoveSavepoint(ctx, savepoint); err != nil {
+		if err := r.removeSavepoint(ctx, savepoint); err != nil {
 			return err
 		}
 	}
 	return r.deleteKept(ctx, id)
+}
+
+// removeSavepoint tries again while the savepoint is in use. Each sample takes a backup, which holds the whole store meanwhile.
+func (r *run) removeSavepoint(ctx context.Context, savepoint string) error {
+	for {
+		err := r.client.RemoveSavepoint(ctx, savepoint)
+		if client.StatusOf(err) != http.StatusConflict || !pause(ctx, shortPoll) {
+			return err
+		}
+	}
 }
 
 // deleteKept deletes a job's checkpoints only if the cluster lists them. Other files must go by themselves.
