@@ -17,8 +17,7 @@ GOTEST = go run ./internal/testing/gotest
 RELEASE     = 4e2bd543
 LINES_SINCE = 050f2d46
 
-ARGS     ?= auction
-SEEDS    ?= 200
+# ARGS and SEEDS have no default here, because each target has its own.
 KILLS    ?= 200
 PKG      ?= ./...
 FUZZTIME ?= 10s
@@ -49,7 +48,7 @@ lean-node:
 
 run: lean-node ## start three nodes, kill one under a job, and verify the output
 	rm -rf out/auction
-	bin/node-lean try $(ARGS)
+	bin/node-lean try $(or $(ARGS),auction)
 
 # The same job in one process, where a subtask panics halfway.
 run-local: lean-node
@@ -76,7 +75,7 @@ check: ## before a commit: gofmt, vet, house rules, short tests, simulator
 	go vet ./...
 	go test ./internal/lint
 	go test -short ./...
-	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
+	go test ./sim -run '^TestSeed' -count=1 -seeds=$(or $(SEEDS),200)
 
 # The linters and the compiler allocate much, so they get room to collect garbage less often.
 lint: export GOGC = 400

@@ -62,7 +62,7 @@ sim: ## simulate a cluster: SEED=n for one schedule and its trace, else SEEDS=20
 ifdef SEED
 	go test ./sim -run '^TestSeed' -count=1 -v -seed=$(SEED)
 else
-	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
+	go test ./sim -run '^TestSeed' -count=1 -seeds=$(or $(SEEDS),200)
 endif
 
 sim-scale: ## what the control plane of 10, 100 and 1,000 nodes costs, simulated: FLEETARGS="-nodes 30 -joined"
