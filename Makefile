@@ -55,11 +55,11 @@ run-local: lean-node
 	rm -rf out/auction
 	bin/node-lean run auction --local --parallelism 2 --fail-after 10s --verify
 
-# Linking the test binaries takes as long as running them, so those of bench, chaos and cmd are left to check and test-all.
+# Linking the test binaries takes as long as running them, so those of the programs are left to check and test-all.
 # Packages start in the order given: a quick one for a first result, and then the slowest. One more runs than there are cores,
 # because they wait much of their time.
-FIRST    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node
-SHORT    = $(FIRST) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./(bench|chaos|cmd)(/|$$)')
+FIRST    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node ./connectors/iceberg ./sql/statebounds
+SHORT    = $(FIRST) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./(bench|chaos|cmd|examples)(/|$$)')
 CORES    = $$(getconf _NPROCESSORS_ONLN)
 PARALLEL = -p $$(($(CORES) + 1))
 ONLY_RUN = $(if $(RUN),-run '$(RUN)')
