@@ -279,7 +279,9 @@ func parseRef(ref string, want Expect) (dir string, id flow.CheckpointID, err er
 	if path == "." {
 		return "", 0, nil
 	}
-	path = strings.TrimPrefix(path, "./")
+	if !strings.HasPrefix(path, ".//") { // the rest would be an absolute path; checkPlace refuses the whole
+		path = strings.TrimPrefix(path, "./")
+	}
 	if err := checkPlace(path); err != nil {
 		return "", 0, fmt.Errorf("restore %q: it is neither latest, nor an id, nor a path in the store: %w", ref, err)
 	}
