@@ -53,10 +53,11 @@ properties: ## the packages with property tests, with random seeds in place of t
 	go test -count=1 -short $$(git grep -l '_ ".*/internal/testing/seedtest"' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|') -rapid.seed=0
 
 fuzz: ## every fuzz test for FUZZTIME=10s
-	@set -e; for f in $$(git ls-files '*_test.go' | xargs grep -l '^func Fuzz'); do \
+	@failed=; for f in $$(git ls-files '*_test.go' | xargs grep -l '^func Fuzz'); do \
 	  for t in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' $$f); do \
-	    echo "$$t in $$(dirname $$f)"; go test ./$$(dirname $$f) -run '^$$' -fuzz "^$$t\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x; \
-	  done; done
+	    echo "$$t in $$(dirname $$f)"; \
+	    go test -C $$(dirname $$f) -run '^$$' -fuzz "^$$t\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x || failed="$$failed $$t"; \
+	  done; done; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 
 sim: ## simulate a cluster: SEED=n for one schedule and its trace, else SEEDS=200 of them
 ifdef SEED
