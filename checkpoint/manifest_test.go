@@ -249,7 +249,9 @@ func TestDecodeIsBounded(t *testing.T) {
 
 // A reference comes from a command line or a request: whatever it is, it names nothing that it does not show.
 func FuzzParseRef(f *testing.F) {
-	for _, s := range []string{"latest", "7", "chk-7", ".", "a/b", "a/chk-9/", "../x", "", "./", ".//etc", "/etc", "chk-99999999999999999999"} {
+	for _, s := range []string{
+		"latest", "7", "chk-7", ".", "a/b", "a/chk-9/", "../x", "", "./", ".//etc", "/etc", "chk-99999999999999999999",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, ref string) {
