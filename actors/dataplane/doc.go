@@ -17,7 +17,7 @@
 // credit. Data for a channel that this end has closed is dropped.
 //
 // Reading order: plane.go (options), wire.go (the messages), element.go (the content of DATA), reader.go and writer.go
-// (I/O), conn.go (what both ends share), pool.go and channel.go (the producer's end), server.go, router.go and inlet.go
+// (I/O), conn.go (what both ends share), pool.go, locate.go and channel.go (the producer's end), server.go, router.go and inlet.go
 // (the consumer's end), connections.go (statistics).
 //
 // Each connection has one goroutine that writes, and one that reads, decodes and delivers. The server has one that

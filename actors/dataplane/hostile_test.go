@@ -466,7 +466,7 @@ func FuzzConsumer(f *testing.F) {
 		raw := quiet{in: bytes.NewReader(in)}
 		l.attach(raw)
 		r := newFrameReader(l, 0)
-		if err = l.hello(raw, r); err == nil {
+		if err = l.hello(raw, "", r); err == nil {
 			err = l.read(r)
 		}
 		if err == nil {

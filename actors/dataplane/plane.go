@@ -27,6 +27,8 @@ type Options struct {
 	Limits               Limits
 	// Network carries the connections of a Pool; nil is that of the operating system.
 	Network network.Network
+	// Locate finds the address of a member, for a Peer that has none. It may be nil. Any goroutine calls it.
+	Locate func(member string) (address string, known bool)
 }
 
 // Limits bound what a peer can make a process wait for or keep. Zero fields get their default.

@@ -19,7 +19,7 @@ import (
 
 // Peer is a process that channels lead to.
 type Peer struct {
-	// Address is host:port of its server.
+	// Address is host:port of its server. If it is empty, the pool asks Options.Locate.
 	Address string
 	// Member is the incarnation that must answer there.
 	Member string
@@ -134,10 +134,11 @@ type link struct {
 }
 
 func newLink(p *Pool, by way) *link {
-	return &link{
-		conn: newConn(p.opt, fmt.Sprintf("data connection to %s at %s", by.peer.Member, by.peer.Address)),
-		pool: p, way: by, channels: map[uint32]*Channel{},
+	who := "data connection to " + by.peer.Member
+	if by.peer.Address != "" {
+		who += " at " + by.peer.Address
 	}
+	return &link{conn: newConn(p.opt, who), pool: p, way: by, channels: map[uint32]*Channel{}}
 }
 
 // used is the number of channels.
@@ -167,10 +168,12 @@ func (l *link) open(o opening, c codec.BatchCodec, to Producer) (*Channel, error
 
 // run dials, says hello, and reads until something fails.
 func (l *link) run() error {
-	l.after(l.opt.Limits.HelloTimeout, func() {
-		l.fail(fmt.Errorf("no answer within %v", l.opt.Limits.HelloTimeout))
-	})
-	raw, err := l.dial()
+	address, err := l.locate()
+	if err != nil {
+		return err
+	}
+	l.failAfterHelloTimeout("no answer")
+	raw, err := l.dial(address)
 	if err != nil {
 		return err
 	}
@@ -178,7 +181,7 @@ func (l *link) run() error {
 		return errDead
 	}
 	r := newFrameReader(l, 0) // no DATA comes this way
-	if err := l.hello(raw, r); err != nil {
+	if err := l.hello(raw, address, r); err != nil {
 		return err
 	}
 	l.after(l.opt.Limits.Ping, func() { l.tick(l.fail, l.look) })
@@ -206,7 +209,7 @@ func (l *link) read(r *frameReader) error {
 }
 
 // dial connects; a link that fails meanwhile ends that.
-func (l *link) dial() (net.Conn, error) {
+func (l *link) dial(address string) (net.Conn, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	// Ends with dial.
@@ -217,17 +220,17 @@ func (l *link) dial() (net.Conn, error) {
 		case <-ctx.Done():
 		}
 	}()
-	return network.OrSystem(l.opt.Network).Dial(ctx, l.peer.Address)
+	return network.OrSystem(l.opt.Network).Dial(ctx, address)
 }
 
 // hello is everything before the first OPEN.
-func (l *link) hello(raw net.Conn, r *frameReader) error {
+func (l *link) hello(raw net.Conn, address string, r *frameReader) error {
 	if l.opt.ClientTLS != nil {
 		cfg, err := l.opt.ClientTLS()
 		if err != nil {
 			return fmt.Errorf("TLS: %w", err)
 		}
-		secure := tls.Client(rawconn.Wrap(raw), serverName(cfg, l.peer.Address))
+		secure := tls.Client(rawconn.Wrap(raw), serverName(cfg, address))
 		if err := secure.Handshake(); err != nil {
 			return fmt.Errorf("TLS: %w", cluster.HandshakeError(err))
 		}

@@ -120,6 +120,7 @@ func (e *Engine) OpenData(ln net.Listener) error {
 	o := dataplane.Options{
 		Cluster: e.ClusterID, Member: e.Name, Clock: e.Clock, Log: cluster.Quiet(e.Log, e.Clock), ServerTLS: server, ClientTLS: client,
 		Limits: dataplane.Limits{HelloTimeout: e.Set.HandshakeTimeout, DeadAfter: e.Set.DataTimeout}, Network: e.Network,
+		Locate: e.dataAddress,
 	}
 	var err error
 	router := dataplane.NewRouter(e.Clock)
@@ -132,14 +133,17 @@ func (e *Engine) OpenData(ln net.Listener) error {
 		return err
 	}
 	e.Closing(e.Pool.Close)
-	e.Env.Exchange = &exchange{pool: e.Pool, router: router, dataAddress: func(name string) (string, bool) {
-		if _, at, worker := strings.Cut(name, WorkerData); worker {
-			return at, true
-		}
-		m, ok := e.peers.Member(name)
-		return m.Data, ok && m.Data != ""
-	}}
+	e.Env.Exchange = &exchange{pool: e.Pool, router: router, dataAddress: e.dataAddress}
 	return nil
+}
+
+// dataAddress finds where a member or a worker process takes channels.
+func (e *Engine) dataAddress(name string) (address string, known bool) {
+	if _, at, worker := strings.Cut(name, WorkerData); worker {
+		return at, true
+	}
+	m, _ := e.peers.Member(name) // an unknown member has no address
+	return m.Data, m.Data != ""
 }
 
 // ControlAddress is where other processes send messages.

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/weirstream/weir/actors"
@@ -17,16 +16,13 @@ import (
 type exchange struct {
 	pool   *dataplane.Pool
 	router *dataplane.Router
-	// dataAddress finds where the member of that name takes channels.
+	// dataAddress is Engine.dataAddress.
 	dataAddress func(member string) (string, bool)
 }
 
 // Open implements actors.Exchange.
 func (x *exchange) Open(node actors.Ref, id actors.ChannelID, edge *jobgraph.JobEdge, ev actors.ChannelEvents) (actors.Link, error) {
-	address, ok := x.dataAddress(node.ID)
-	if !ok {
-		return nil, fmt.Errorf("member %s is unknown to gossip", node.ID)
-	}
+	address, _ := x.dataAddress(node.ID) // the pool waits for an address that is not known yet
 	at := dataplane.Open{To: dataplane.Address{Job: id.Job, Attempt: id.Attempt, Subtask: id.To}, Lane: id.Lane}
 	c, err := x.pool.Open(dataplane.Peer{Address: address, Member: node.ID}, at, edge.Record.Batches, producer{ev})
 	if err != nil {
