@@ -125,6 +125,14 @@ var postgresLogCases = map[string]func(c *changeCase){
 			"DELETE FROM t; DELETE FROM w", "ALTER TABLE t ADD a INT DEFAULT 7; ALTER TABLE w ADD a INT DEFAULT 7",
 		}, "delete t 1,NULL,NULL,NULL", "delete w 1,NULL,7")
 	},
+	"log_of_old_rows_of_partitions_before_a_default": func(c *changeCase) { // each partition has its own replica identity
+		m := c.startedLog(`CREATE TABLE p (id INT PRIMARY KEY, n INT) PARTITION BY LIST (id); ALTER TABLE p REPLICA IDENTITY FULL;
+			CREATE TABLE keyed PARTITION OF p FOR VALUES IN (1); CREATE TABLE whole PARTITION OF p FOR VALUES IN (2);
+			ALTER TABLE whole REPLICA IDENTITY FULL; INSERT INTO p VALUES (1, 1), (2, NULL)`)
+		m.lists([]string{
+			"DELETE FROM p WHERE id = 1; DELETE FROM p", "ALTER TABLE p ADD a INT DEFAULT 7",
+		}, "delete p 1,NULL,NULL", "delete p 2,NULL,7")
+	},
 	"log_of_dropped_and_exchanged_tables": func(c *changeCase) {
 		m := c.startedLog("CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b (id INT PRIMARY KEY)")
 		m.lists([]string{

@@ -335,8 +335,8 @@ func (f *follower) decodeRow(ctx context.Context, r *pgRelation, m *message, let
 	row := r.tuple(m, &f.slab)
 	if form != 'N' {
 		old = row
-		if len(r.added) > 0 && !r.logsWhole(form) {
-			r.clearAdded(old)
+		if len(r.added) > 0 {
+			r.clearAdded(old, form)
 		}
 		if letter != 'D' {
 			m.take(1)

@@ -71,7 +71,10 @@ func (r *pgRelation) logsWhole(form uint64) bool {
 
 // clearAdded sets the added columns of an old row to NULL if the log has only its key. With a value beside the key, a consumer would
 // take it for a whole row, and retract one that never existed.
-func (r *pgRelation) clearAdded(old []*string) {
+func (r *pgRelation) clearAdded(old []*string, form uint64) {
+	if r.logsWhole(form) || form == 'O' && r.oid != r.table.OID { // under its own name, a partition logs the true form
+		return
+	}
 	keyAt, lacksValues := r.table.Of.KeyAt, false
 	for i, v := range old {
 		if r.places[i] < 0 || slices.Contains(keyAt, i) {
