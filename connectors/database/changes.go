@@ -123,6 +123,8 @@ func (s *changeSource) Check() error {
 		return errors.New("database: a table that has no key, or is reloaded, needs its snapshot and cannot be selected by a pattern")
 	case s.ReloadsAfterStatements && !s.Reloads:
 		return errors.New("database: ReloadsAfterStatements needs Reloads")
+	case s.RefusesCascades && s.Table == "":
+		return errors.New("database: RefusesCascades needs one Table, not a pattern")
 	case s.Schema != "" && !strings.HasPrefix(s.Table, s.Schema+"."):
 		return fmt.Errorf("database: Table %q must begin with Schema %q and a dot", s.Table, s.Schema)
 	case s.SnapshotOnly && s.SkipSnapshot:
@@ -173,7 +175,7 @@ func newSelection(c *ChangesConfig) (s *capture.Selection, err error) {
 	s.Keyless, s.Reloads, s.CheckType = c.Keyless, c.Reloads, c.CheckType
 	s.Schema, s.ReloadsAfterStatements = c.Schema, c.ReloadsAfterStatements
 	s.FollowsTruncate = c.FollowsTruncate || c.Reloads
-	s.RefusesCascades = c.RefusesCascades && c.Table != ""
+	s.RefusesCascades = c.RefusesCascades
 	s.Read(c.Columns, c.Key)
 	s.Matcher, err = capture.CompilePattern(c.Tables)
 	return s, err

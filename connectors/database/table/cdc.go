@@ -75,6 +75,10 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	if !p.attached {
 		o.Ignore("scan.indirect-writes", "only the tables of an attached database are read again")
 	}
+	if p.varying != nil && p.refusesCascades {
+		p.refusesCascades = false
+		o.Ignore("scan.cascades", "for a pattern of tables, a cascading foreign key is only a warning")
+	}
 	if o.Has("server-time-zone") {
 		var err error
 		if p.zone, err = connector.ParseZone(o.String("server-time-zone")); err != nil {

@@ -83,6 +83,28 @@ func TestReloadsAfterStatementsNeedAnAttachedTable(t *testing.T) {
 	}
 }
 
+func TestAPatternCannotRefuseCascades(t *testing.T) {
+	parsed, err := parser.Parse(`CREATE TABLE t (id INT, PRIMARY KEY (id) NOT ENFORCED) WITH ('connector' = 'mysql-cdc',
+		'hostname' = 'db', 'username' = 'ann', 'database-name' = 'shop', 'table-name' = 't.*', 'scan.cascades' = 'fail')`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var ignored []string
+	env := connector.Env{Ignored: func(keys []string, _ string) { ignored = append(ignored, keys...) }}
+	c, err := connector.New([]string{"t"}, parsed[0].Statement.(*ast.CreateTable), env)
+	if err != nil || !slices.Equal(ignored, []string{"scan.cascades"}) {
+		t.Fatalf("the ignored options are %q; error: %v", ignored, err)
+	}
+	config := c.(*changesTable).configOf(nil)
+	if err := database.Changes(config).Check(); err != nil {
+		t.Error(err)
+	}
+	config.RefusesCascades = true
+	if err := database.Changes(config).Check(); err == nil || !strings.Contains(err.Error(), "not a pattern") {
+		t.Errorf("RefusesCascades with a pattern: %v", err)
+	}
+}
+
 func TestTheStricterOfTwoTLSModesApplies(t *testing.T) {
 	for _, modes := range [][3]string{
 		{"VERIFY_IDENTITY", "disabled", "true"}, {"VERIFY_IDENTITY", "preferred", "true"}, {"DISABLED", "required", "skip-verify"},
