@@ -58,8 +58,8 @@ run-local: lean-node
 # Linking the test binaries takes as long as running them, so those of the programs are left to check and test-all.
 # Packages start in the order given: a quick one for a first result, and then the slowest. One more runs than there are cores,
 # because they wait much of their time.
-FIRST    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node ./connectors/iceberg ./sql/statebounds
-SHORT    = $(FIRST) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./(bench|chaos|cmd|examples)(/|$$)')
+EARLY    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node ./connectors/iceberg ./sql/statebounds
+SHORT    = $(EARLY) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./(bench|chaos|cmd|examples)(/|$$)')
 CORES    = $$(getconf _NPROCESSORS_ONLN)
 PARALLEL = -p $$(($(CORES) + 1))
 ONLY_RUN = $(if $(RUN),-run '$(RUN)')
