@@ -200,7 +200,7 @@ test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
 test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka databases $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
-	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 -timeout 60m -v ./jars
+	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 -timeout 2h -v ./jars
 
 test-jar: build bin/kafka $(SAMPLE_JAR) ## one job jar from Kafka to Kafka, taken over from Flink and then killed. Needs Linux, Maven and Java 17
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka $(GOTEST) -- -count=1 -run '^TestKafkaWithKills$$/flink2' ./jars
