@@ -55,11 +55,16 @@ run-local: lean-node
 	rm -rf out/auction
 	bin/node-lean run auction --local --parallelism 2 --fail-after 10s --verify
 
-# Linking the test binaries takes as long as running them, so those of the programs are left to check and test-all.
+# Linking the test binaries takes as long as running them, so some packages are left to check and test-all: the programs, the
+# connectors whose tests mostly need a server, and the checks of the whole tree and of all operators' state.
+PROGRAMS = bench|chaos|cmd|examples
+SERVED   = connectors/(cassandra|clickhouse|database|elasticsearch|jdbc|kinesis|mongodb|rabbitmq|redis)|filesystem/hdfs|jars
+LEFT_OUT = $(PROGRAMS)|$(SERVED)|internal/lint|sql/statebounds
+
 # Packages start in the order given: a quick one for a first result, and then the slowest. One more runs than there are cores,
 # because they wait much of their time.
-EARLY    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node ./connectors/iceberg ./sql/statebounds
-SHORT    = $(EARLY) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./(bench|chaos|cmd|examples)(/|$$)')
+EARLY    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node ./connectors/iceberg
+SHORT    = $(EARLY) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./($(LEFT_OUT))(/|$$)')
 CORES    = $$(getconf _NPROCESSORS_ONLN)
 PARALLEL = -p $$(($(CORES) + 1))
 ONLY_RUN = $(if $(RUN),-run '$(RUN)')
