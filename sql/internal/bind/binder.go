@@ -38,7 +38,9 @@ func New(c contract.Catalog, s contract.Settings, mode func(history bool) logica
 // restart begins a pass that reads the columns which are known to be needed.
 func (b *Binder) restart(n needs) {
 	b.last = &pass{
-		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history), TicksStamps: b.ticksStamps},
+		Planner: &logical.Planner{
+			Settings: b.settings, Mode: b.mode(n.history), Constants: expr.NewConstants(b.settings.Pool), TicksStamps: b.ticksStamps,
+		},
 		catalog: b.catalog, withHistory: b.mode(true), needs: n,
 		scans: map[string]*logical.Node{}, planned: map[string]*sharedPlan{}, logs: map[string]map[string]*ast.CreateTable{},
 		joinOperands: map[*ast.TableRef]bool{}, now: b.now, spelling: b.spelling,

@@ -14,6 +14,8 @@ import (
 type Planner struct {
 	Settings contract.Settings
 	Mode     Mode
+	// Constants counts the memory of the constants that are computed during planning. It may be nil.
+	Constants *expr.Constants
 	// TicksStamps says that the join with the clock also renews columns such as now() AS t: see clocktable.go.
 	TicksStamps bool
 	// IgnoredHints are the hints that have no effect.
@@ -38,8 +40,6 @@ type Planner struct {
 	RemembersResults bool
 	// Corrected says that Settings.LegacyPlan would give another plan.
 	Corrected bool
-
-	constants *expr.Constants // see Env
 }
 
 // Mode is how the runtime mode and the batch plan version affect binding. Package rules derives it from the settings.
@@ -67,15 +67,12 @@ func (p *Planner) zone() *time.Location {
 	return p.Settings.Zone
 }
 
-// Env is the environment in which expressions are bound, and constants evaluated.
+// Env is the environment in which expressions are bound, and constants evaluated. Running subtasks call it concurrently.
 func (p *Planner) Env() *expr.Env {
 	s := &p.Settings
-	if p.constants == nil {
-		p.constants = expr.NewConstants(s.Pool)
-	}
 	return &expr.Env{
 		Zone: p.zone(), Now: s.Now, Catalog: s.Catalog, Database: s.Database, LegacyCasts: s.LegacyCasts, Remote: p.remote,
-		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern, SmallConstants: s.SmallConstants, Constants: p.constants,
+		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern, SmallConstants: s.SmallConstants, Constants: p.Constants,
 	}
 }
 
