@@ -188,6 +188,7 @@ func FuzzParquetBatches(f *testing.F) {
 	for i := range 40 {
 		f.Add(uint8(i), uint32(i*389), uint8(1<<(i%8)))
 	}
+	f.Add(uint8(1), uint32(10484), uint8(0x9f)) // an invalid bit width in a page of nulls
 	f.Fuzz(func(t *testing.T, file uint8, at uint32, flip uint8) {
 		data := slices.Clone(files[int(file)%len(files)])
 		data[int(at%uint32(len(data)))] ^= flip

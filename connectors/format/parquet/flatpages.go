@@ -182,6 +182,9 @@ func (p *flatPages) decodeValues(page *flatPage, data []byte, as format.Encoding
 		page.values = t.NewValues(nil, nil)
 	case as == plainDictionary || as == format.RLEDictionary:
 		page.indexed, page.indexes = true, hybrid{data: data[1:], width: uint(data[0])}
+		if page.indexes.width > maxWidth { // also if no row has a value, as in the library
+			return errUnusual
+		}
 	case as == format.Plain && t.Kind() != parquet.ByteArray && isLittleEndian:
 		page.values = t.NewValues(slices.Clip(data), nil)
 	default:

@@ -9,10 +9,13 @@ import (
 // padding is the spare capacity, in bytes, that follows the data of a hybrid. It lets each value be read as part of a word.
 const padding = 8
 
+// maxWidth is the largest size of a value, in bits.
+const maxWidth = 32
+
 // hybrid reads integers in Parquet's mix of run-length encoding and bit packing, which levels and dictionary indexes have.
 type hybrid struct {
 	data  []byte // after the current run
-	width uint   // bits of a value, at most 32
+	width uint   // bits of a value, at most maxWidth
 
 	// The current run has left more values. They start at a bit of packed, or all equal repeated if that is nil.
 	left     int
@@ -23,7 +26,7 @@ type hybrid struct {
 
 func (h *hybrid) nextRun() error {
 	header, n := binary.Uvarint(h.data)
-	if n <= 0 || header > math.MaxInt32 || h.width > 32 {
+	if n <= 0 || header > math.MaxInt32 || h.width > maxWidth {
 		return io.ErrUnexpectedEOF
 	}
 	data, count, isPacked := h.data[n:], header>>1, header&1 != 0
