@@ -54,7 +54,7 @@ func FuzzJSONStruct(f *testing.F) {
 		`{"In":{"A":1,"P":{"X":2}},"In":{"P":{"x":3}},"P":{"P":{"P":{"P":{"P":{"I":1}}}}},"L":[1,2],"M":{"a":1},"Any":{"a":[null]},"Raw": {"a" : 1},"Num":12,"Big":123}`,
 		`{"i8":300}`, `{"I":1.0}`, `{"I":"1"}`, `{"S":1}`, `{"In":[]}`, `{"In":{"A":true}}`, `{"L":["a"]}`, `{"PS":null,"P":null,"I":null,"Any":null,"Raw":null,"Big":null}`,
 		`{"I":01}`, `{"I":1,}`, `{"I" 1}`, `{"x":tru}`, `{"x":"\x"}`, `{"x":[1,{"a":-}]}`, `{"I":1} x`, `{"\u0049":1}`, `{"F":-0.0,"F32":1e39}`, `[]`, `{}`, ` {"I":1} `, `{"S":"\ud800"}`, aBid,
-		`{"f":9007199254740993,"F32":16777217,"f":123456789012345678901234567890.5}`,
+		`{"f":9007199254740993,"F32":16777217,"f":123456789012345678901234567890.5}`, "\x00\x00\x00\x00\x01" + `{"I":1}`,
 	} {
 		f.Add(seed)
 	}
@@ -65,6 +65,9 @@ func FuzzJSONStruct(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		var got, want everything
 		ok, err := decode([]byte(text), &got)
+		if payload, err := CutJSONHeader([]byte(text)); err == nil { // encoding/json knows no schema registry
+			text = string(payload)
+		}
 		trimmed := strings.Trim(text, " \t\r\n")
 		wantErr := json.Unmarshal([]byte(text), &want)
 		if trimmed == "" || trimmed == "null" || strings.ToValidUTF8(text, "") != text {
