@@ -3,6 +3,7 @@ package jars_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -22,6 +23,9 @@ const (
 	cheapJVM     = "-Denv.java.opts.all=" + cheapOptions
 	// errorsToStderr keeps Flink's log out of its results. Without a configuration, Log4j's core writes to the standard output.
 	errorsToStderr = "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory"
+	// These add Flink's restarts and checkpoints to that log. They explain a job that does not end.
+	logWarnings    = "-Dorg.apache.logging.log4j.simplelog.level=WARN"
+	logCheckpoints = "-Dorg.apache.logging.log4j.simplelog.org.apache.flink.runtime.checkpoint.CheckpointCoordinator.level=INFO"
 	// patience is how long a program or a condition may take.
 	patience = 5 * time.Minute
 )
@@ -65,7 +69,7 @@ func (s suite) command(args ...string) (string, error) {
 	c := exec.CommandContext(ctx, args[0], args[1:]...)
 	c.Stdout, c.Stderr, c.WaitDelay = &out, &log, 10*time.Second
 	if err := c.Run(); err != nil {
-		return out.String(), fmt.Errorf("%w\n%s", err, log.Bytes()[max(0, log.Len()-6000):])
+		return out.String(), fmt.Errorf("%w\n%s", errors.Join(ctx.Err(), err), log.Bytes()[max(0, log.Len()-6000):])
 	}
 	return out.String(), nil
 }
@@ -92,7 +96,7 @@ func (s suite) fails(want string, args ...string) {
 func (s suite) flink(args ...string) string {
 	s.Helper()
 	out, err := s.command(servertest.Java(append([]string{"-XX:+UseSerialGC", "-Xmx1g", "--add-opens=java.base/java.util=ALL-UNNAMED",
-		errorsToStderr, "-cp", s.jar + ":" + s.libraries}, args...)...)...)
+		errorsToStderr, logWarnings, logCheckpoints, "-cp", s.jar + ":" + s.libraries}, args...)...)...)
 	s.must(err)
 	return out
 }
