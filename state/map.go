@@ -361,11 +361,11 @@ func (m *maps) load(shard int, r uint32, f flags, buf []byte, now flow.Time) (re
 		if e == none {
 			e = m.insert(shard, r)
 		} // else older releases kept each value of a NaN, and the last one counts
+		if m.stamps != nil { // before the value, so that an error leaves no entry without a stamp
+			m.stamps[shard].mark(e, at)
+		}
 		if rest, err = m.codec.read(rest, m.valueAt(shard, e)); err != nil {
 			return rest, alive, fmt.Errorf("value of element %d of %d: %w", i, n, err)
-		}
-		if m.stamps != nil {
-			m.stamps[shard].mark(e, at)
 		}
 		alive = true
 	}

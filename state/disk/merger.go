@@ -2,10 +2,13 @@ package disk
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"math/bits"
 	"slices"
 	"sync"
+
+	"github.com/weirstream/weir/state"
 )
 
 // merger reads several runs as one.
@@ -142,6 +145,8 @@ func (m *merger) seek(runs []*run, from, to []byte) error {
 		c := m.cursors[len(m.open)]
 		if err := c.seek(r, from); err != nil {
 			return err
+		} else if c.key == nil {
+			return fmt.Errorf("%s: %w: the run at byte %d lacks the last key of its index", r.segment.name, state.ErrDamaged, r.offset)
 		}
 		m.open, m.heads = append(m.open, c), append(m.heads, abbreviate(c.key))
 	}
