@@ -52,11 +52,16 @@ race-all: ## the short tests of all packages with goroutines, under the race det
 properties: ## the packages with property tests, with random seeds in place of the fixed one
 	go test -count=1 -short $$(git grep -l '_ ".*/internal/testing/seedtest"' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|') -rapid.seed=0
 
+# Go's fuzzer sometimes reports the end of its own time as a failure, without an input. Only then is a test run again.
+FUZZ = go test -C $$(dirname $$f) -run '^$$' -fuzz "^$$t\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x
+
 fuzz: ## every fuzz test for FUZZTIME=10s
 	@failed=; for f in $$(git ls-files '*_test.go' | xargs grep -l '^func Fuzz'); do \
 	  for t in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' $$f); do \
 	    echo "$$t in $$(dirname $$f)"; \
-	    go test -C $$(dirname $$f) -run '^$$' -fuzz "^$$t\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x || failed="$$failed $$t"; \
+	    out=$$($(FUZZ) 2>&1); status=$$?; printf '%s\n' "$$out"; \
+	    case $$status:$$out in 0:*) ;; *'Failing input'*) false ;; *'    context deadline exceeded'*) $(FUZZ) ;; *) false ;; esac || \
+	      failed="$$failed $$t"; \
 	  done; done; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
 
 sim: ## simulate a cluster: SEED=n for one schedule and its trace, else SEEDS=200 of them
