@@ -206,6 +206,7 @@ func TestCorrections(t *testing.T) {
 		gap      = "t reload; t reads 1|x; t reads 3|c; t ends"
 		merged   = "\nroute: [{source-table: 'public.\\.*', sink-table: public.all}]"
 		shard    = "u has *id integer, v text; u + 9|z; "
+		rekeyed  = "t rewritten; t has *id integer, *v text; t repeats 3|c; t ends"
 		advanced = "u has v text; u + a; u + b; u reload; u reads a; u - a"
 	)
 	large := strings.Repeat("x", 3000)
@@ -260,6 +261,10 @@ func TestCorrections(t *testing.T) {
 		"a reload in a round":   {steps: "t reload; t ends; all consistent; advance; advance; " + gap, want: "1a>1x 2b> >3c"},
 		"an ignored truncation": {steps: "t truncate; t rewritten; t ends", warning: "truncate.table"},
 		"and a requested copy":  {steps: "t truncate; t reload 1; t ends", want: "1a> 2b>"},
+		"and another key":       {steps: "t truncate; t + 3|c; " + rekeyed, want: ">3c", warning: "rows may count twice"},
+		"and the advice for that": {
+			steps: "t truncate; t + 3|c; " + rekeyed + "; finish; t reload 1; t reads 3|c; t ends", want: "1a> 2b> >3c 3c>3c 3c>",
+		},
 		"a stopped table": {
 			keys: "\npipeline: {schema.change.behavior: evolve}", steps: "t truncate; t + 3|c; " + gap, want: "1a>1x 2b> >3c",
 		},

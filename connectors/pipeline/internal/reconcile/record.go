@@ -74,8 +74,10 @@ type findings struct {
 	Foreign  bool `json:"foreign,omitempty"`
 	Unmarked bool `json:"unmarked,omitempty"`
 	// Rekeyed says that rows were deleted under an earlier key, and Kept that rows were spared for target.Keeps.
-	Rekeyed     bool  `json:"rekeyed,omitempty"`
-	Kept        bool  `json:"kept,omitempty"`
+	Rekeyed bool `json:"rekeyed,omitempty"`
+	Kept    bool `json:"kept,omitempty"`
+	// Doubled says that rows were spared under an earlier key. The table may still have them under its present key.
+	Doubled     bool  `json:"doubled,omitempty"`
 	Corrections int64 `json:"corrections,omitempty"`
 }
 

@@ -162,7 +162,9 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 			c.Corrections, err = c.Corrections+1, c.write(key, change)
 		}
 	}
-	c.correct(c.retractAdvances(&e, emit), e.Present, key != "", emit)
+	have := c.retractAdvances(&e, emit)
+	c.correct(have, e.Present, key != "", emit)
+	c.Doubled = c.Doubled || c.keeps && len(e.Present) == 0 && len(have.Sum) > 0 && !hasKeyOf(&c.Table, key)
 	if c.Requested && key != "" && c.Corrections == before { // the user may want to fill a consumer, or to renew rows before they expire
 		repeat(e.Present, emit)
 	}
@@ -224,6 +226,9 @@ func (r *Reconciler) endRound() {
 		case p.Partial:
 			r.doubt(name, "only some of its tables were copied again, or a filter depends on the time, so the copy has deleted nothing"+
 				reloadCures)
+		case p.Doubled && !p.Table.SoftDeletes:
+			r.doubt(name, "the key has changed, and rows may count twice: those under the earlier key were not deleted, because they include "+
+				"the rows that an ignored truncate.table or drop.table has left; to delete both, run")
 		case p.Kept && !p.Table.SoftDeletes:
 			r.doubt(name, "they include rows that the source no longer has, because truncate.table or drop.table is not applied"+reloadCures)
 		}
