@@ -231,11 +231,7 @@ func (j *historyJob) check(name string) error {
 	}
 	if j.sink.messages != nil {
 		messages, err := j.sink.messages(j.h.name, name)
-		summed := messages
-		if j.doubled[name] && len(c.removed) > 0 {
-			summed = c.underPresentKeys(messages)
-		}
-		return cmp.Or(err, c.checkLog(messages), c.checkSum(summed))
+		return cmp.Or(err, c.checkLog(messages), c.checkSum(messages))
 	}
 	columns, rows, err := j.sink.read(j.h.name, name)
 	switch {
@@ -507,19 +503,6 @@ func (c targetCheck) checkSum(messages []historyMessage) error {
 		}
 	}
 	return firstFaults(faults)
-}
-
-// underPresentKeys returns the messages about the table's rows that have the newest key of their row. Only those must add up if a target
-// keeps the rows of a truncation or a drop, and has got another key. The manual says so, and the job must warn of it.
-func (c targetCheck) underPresentKeys(messages []historyMessage) []historyMessage {
-	present, newest := byKey(c.rows), map[string]string{}
-	for _, m := range messages {
-		newest[cmp.Or(m.after.key(), m.before.key())] = m.key
-	}
-	return slices.DeleteFunc(slices.Clone(messages), func(m historyMessage) bool {
-		id := cmp.Or(m.after.key(), m.before.key())
-		return present[id] == nil || m.key != newest[id]
-	})
 }
 
 // sameMessage accepts an old row that has only its key, or is missing in an update.

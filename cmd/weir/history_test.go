@@ -266,7 +266,6 @@ type historyJob struct {
 	evolves bool
 	stopped map[string]bool // the targets whose stop is a known exception
 	altered map[string]bool // the targets that have a column of their user
-	doubled map[string]bool // the targets of which it has warned that they keep rows under an earlier key
 	failed  bool
 	kills   int
 }
@@ -274,7 +273,6 @@ type historyJob struct {
 func newHistoryJob(h *history, name string, sink historySink) *historyJob {
 	j := &historyJob{
 		user: newDeployer(h.t), h: h, name: name, sink: sink, rng: h.random(name), stopped: map[string]bool{}, altered: map[string]bool{},
-		doubled: map[string]bool{},
 	}
 	var err error
 	j.log, err = os.CreateTemp("", "weir-history-"+h.name+"-"+name+"-*.log")
@@ -397,8 +395,6 @@ func (j *historyJob) disturb() error {
 
 var stoppedLine = regexp.MustCompile(`(?m)^.*a table is stopped.*reload JOB \w+\.(\w+)_[ab].*$`)
 
-var doubledLine = regexp.MustCompile(`the messages for \w+\.(\w+) may not add up.*rows may count twice`)
-
 // watch fails if the job has ended, or has stopped a table. It resumes a job that has failed as the behavior exception demands.
 func (j *historyJob) watch() error {
 	hasEnded := len(j.ended) > 0
@@ -416,9 +412,6 @@ func (j *historyJob) watch() error {
 			return errors.New(stop[0])
 		}
 		j.stopped[stop[1]] = true
-	}
-	for _, warning := range doubledLine.FindAllStringSubmatch(text, -1) {
-		j.doubled[warning[1]] = true
 	}
 	if !hasEnded {
 		return nil
