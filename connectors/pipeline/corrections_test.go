@@ -206,7 +206,9 @@ func TestCorrections(t *testing.T) {
 		gap      = "t reload; t reads 1|x; t reads 3|c; t ends"
 		merged   = "\nroute: [{source-table: 'public.\\.*', sink-table: public.all}]"
 		shard    = "u has *id integer, v text; u + 9|z; "
-		rekeyed  = "t rewritten; t has *id integer, *v text; t repeats 3|c; t ends"
+		kept     = "t truncate; t + 3|c; t rewritten; "
+		rekeyed  = kept + "t has *id integer, *v text; "
+		replaced = kept + "t has v text, *w text; t repeats c|k; t ends"
 		advanced = "u has v text; u + a; u + b; u reload; u reads a; u - a"
 	)
 	large := strings.Repeat("x", 3000)
@@ -261,10 +263,43 @@ func TestCorrections(t *testing.T) {
 		"a reload in a round":   {steps: "t reload; t ends; all consistent; advance; advance; " + gap, want: "1a>1x 2b> >3c"},
 		"an ignored truncation": {steps: "t truncate; t rewritten; t ends", warning: "truncate.table"},
 		"and a requested copy":  {steps: "t truncate; t reload 1; t ends", want: "1a> 2b>"},
-		"and another key":       {steps: "t truncate; t + 3|c; " + rekeyed, want: ">3c", warning: "rows may count twice"},
-		"and the advice for that": {
-			steps: "t truncate; t + 3|c; " + rekeyed + "; finish; t reload 1; t reads 3|c; t ends", want: "1a> 2b> >3c 3c>3c 3c>",
+		"a converted row is deleted in a topic that keeps rows": {
+			steps: "t truncate; t + 3|c; t rewritten; t - 3|C; t ends", want: ">3C 3c>", warning: "truncate.table",
 		},
+
+		"kept rows and another key":      {steps: rekeyed + "t repeats 3|c; t ends", want: ">3c 3c>", warning: "no longer has"},
+		"in csv":                         {keys: "key.format: csv", steps: rekeyed + "t repeats 3|c; t ends", want: "3c> >3c", warning: "no longer has"},
+		"and no row that is kept":        {steps: rekeyed + "t repeats 1|a; t repeats 2|b; t repeats 3|c; t ends", want: ">1a 1a> >2b 2b> >3c 3c>"},
+		"and a delete before the copy":   {steps: rekeyed + "t - 3|c; t ends", want: ">3c >3c 3c> 3c>", warning: "no longer has"},
+		"and a delete with only the key": {steps: kept + "t has id integer, *v text; t - ?|c; t ends", want: "3c>", warning: "no longer has"},
+		"and an update of the earlier key": {
+			steps: kept + "t has id integer, *v text; t ~ 3|c -> 4|c; t repeats 4|c; t ends", want: "3c> >3c 4c>4c", warning: "no longer has",
+		},
+		"and a copy that starts over": {
+			steps: rekeyed + "t repeats 3|c; t truncate; t reload; t ends", warning: "no longer has",
+		},
+		"and a kept row under the new key": {
+			steps: rekeyed + "t repeats 3|c; t ends; finish; t truncate; t + 3|d; t rewritten; t repeats 3|d; t ends", want: ">3c 3c>",
+			warning: "no longer has",
+		},
+		"and a shard": {
+			keys: merged, steps: shard + rekeyed + "u reload; u reads 9|z; u ends; t repeats 3|c; t ends", want: ">3c 3c>", warning: "no longer has",
+		},
+		"kept rows and a new key column": {
+			steps: kept + "t has id integer, v text, *w text; t repeats 3|c|k; t ends", want: "3c> >3ck", warning: "no longer has",
+		},
+		"kept rows and a dropped key column": {
+			steps: kept + "t has *v text; t repeats c; t ends", want: "3c> >nullc", warning: "no longer has",
+		},
+		"kept rows and a first key": {
+			steps: "u has v text; u + a; u truncate; u + b; u rewritten; u has *v text; u reload; u reads b; u ends", want: ">b b>",
+			warning: "no longer has",
+		},
+		"kept rows and no common key": {steps: replaced, want: ">nullck", warning: "rows may count twice"},
+		"and the advice for that": {
+			steps: replaced + "; finish; t reload 1; t reads c|k; t ends", want: "1a> 2b> 3c> >nullck nullck>nullck",
+		},
+
 		"a stopped table": {
 			keys: "\npipeline: {schema.change.behavior: evolve}", steps: "t truncate; t + 3|c; " + gap, want: "1a>1x 2b> >3c",
 		},
@@ -310,10 +345,11 @@ func TestCorrections(t *testing.T) {
 	}
 }
 
-// Changes and restores fall between all steps of a repair, which has more keys than one step takes.
+// Changes and restores fall between all steps of a repair, which has more keys than one step takes. In the last two runs, the topic keeps
+// the rows of a truncation, and the table gets another key.
 func TestCorrectionsAmongChanges(t *testing.T) {
 	const keys = 2500
-	for seed, key := range []string{"*", "*", "", ""} {
+	for seed, key := range []string{"*", "*", "", "", "*", "*"} {
 		topic, rng := newCorrectedTopic(t, "partition.strategy: hash-by-key", seed%2 == 1), rand.New(rand.NewPCG(uint64(seed), 0))
 		rows := map[int]string{}
 		change := func(n int, do func(string)) {
@@ -333,8 +369,20 @@ func TestCorrectionsAmongChanges(t *testing.T) {
 			}
 		}
 		topic.do("t has " + key + "id integer, v text")
-		change(keys, topic.do)
-		change(keys/2, func(string) {})
+		want := map[string]int{}
+		if seed < 4 {
+			change(keys, topic.do)
+			change(keys/2, func(string) {})
+		} else {
+			for id := keys; id < 2*keys; id++ {
+				topic.do(fmt.Sprintf("t + %d|k", id))
+				want[fmt.Sprint(id, "k")]++
+			}
+			topic.do("t truncate")
+			change(keys, topic.do)
+			topic.do("t has *id integer, *v text")
+			change(keys/2, topic.do)
+		}
 		topic.do("t reload")
 		for _, id := range slices.Sorted(maps.Keys(rows)) {
 			topic.do("t reads " + rows[id])
@@ -346,7 +394,7 @@ func TestCorrectionsAmongChanges(t *testing.T) {
 				topic.restore()
 			}
 		}
-		sum, last, byKey, want := map[string]int{}, map[string]string{}, map[string]int{}, map[string]int{}
+		sum, last, byKey := map[string]int{}, map[string]string{}, map[string]int{}
 		for _, m := range topic.messages {
 			before, after := rowsOfMessage(t, m.Value)
 			sum[before]--

@@ -9,5 +9,5 @@
 //
 // Reading order: reconciler.go (the terms, and the writer's calls), record.go (the stored state), entry.go (the
 // arithmetic), round.go and reader.go (reading back and correcting), message.go (parsing), and then the special cases
-// in advance.go, earlier.go and refused.go.
+// in advance.go, earlier.go, keychange.go and refused.go.
 package reconcile

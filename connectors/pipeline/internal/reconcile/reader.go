@@ -107,7 +107,14 @@ func (r *Reconciler) addUp(next page) {
 		default:
 			p.Foreign = p.Foreign || m.source != "" && !slices.Contains(r.Sources, m.source)
 			p.Unmarked = p.Unmarked || m.source == "" && !r.Targets[m.target].Claimed
-			r.update(p, m.key, m.Change, func(e *entry, c Change) { p.add(&e.Read, m.key, c) })
+			unmatched := false // the message changes a row that its key has not had
+			r.update(p, m.key, m.Change, func(e *entry, c Change) {
+				unmatched = unmatched || (c.Before != "" || c.Replaces) && e.Read.Last == "" && !e.Read.Sum.has(c.Before)
+				p.add(&e.Read, m.key, c)
+			})
+			if unmatched && hasKeyOf(&p.Table, m.key) {
+				r.index(m.target, m.key, m.Change, 0)
+			}
 		}
 	}
 	for i, e := range r.Round.Unread {

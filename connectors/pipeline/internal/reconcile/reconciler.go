@@ -131,6 +131,7 @@ func (r *Reconciler) Announce(t *replica.Shown) {
 			r.Targets[name] = &target{Tables: map[uint64]string{}}
 		}
 		r.Targets[name].Tables[t.ID], names = t.Source, append(names, name)
+		r.Targets[name].recordKey(keyNames(&t.Table))
 		if before != nil && !slices.Contains(before, name) {
 			r.Targets[name].Doubt = "the earlier messages of " + t.Source + " have another name" + reloadCures
 		}
@@ -268,6 +269,9 @@ func (r *Reconciler) Repairing(name string) bool { return r.Repairs[name] != nil
 // gets it as a message.
 func (r *Reconciler) Note(table uint64, name, key string, c Change, written bool) {
 	p := r.Repairs[name]
+	if own := p.Copies[table]; own != nil && !written {
+		r.index(name, key, c, own.Number)
+	}
 	r.update(p, key, c, func(e *entry, c Change) {
 		if own := p.Copies[table]; own != nil {
 			if key == "" {
@@ -299,17 +303,22 @@ func (p *repair) add(t *tally, key string, c Change) {
 	}
 }
 
-// The key of an entry has the number of its repair, one of these bytes, and the key of the messages or the canonical row.
+// The key of an entry has the number of its repair, one of these bytes, and the key of the messages, the canonical row, or the values in
+// an index.
 const (
-	ofKey, ofRow = 'k', 'r'
-	numberBytes  = 8
+	ofKey, ofRow, ofIndex = 'k', 'r', 'i'
+	numberBytes           = 8
 )
+
+func (p *repair) entryID(kind byte, text string) string {
+	return string(append(binary.BigEndian.AppendUint64(nil, p.Number), kind)) + text
+}
 
 // update calls apply for each entry that a change concerns, with its part of the change.
 func (r *Reconciler) update(p *repair, key string, c Change, apply func(*entry, Change)) {
 	r.encoded = nil
 	one := func(kind byte, text string, c Change) {
-		id := string(append(binary.BigEndian.AppendUint64(nil, p.Number), kind)) + text
+		id := p.entryID(kind, text)
 		hash := flow.HashString(id)
 		if r.sweeps(p) && r.Entries.table.Get(hash, &id) == nil { // it has been corrected, or needs no correction
 			return
@@ -342,12 +351,15 @@ func (p *repair) refresh(e *entry) {
 	if e.Round != p.Round {
 		e.Round, e.Read, e.Written = p.Round, tally{}, tally{}
 	}
-	e.Present = e.Present.without(func(row counted) bool {
-		for _, c := range p.Copies {
-			if c.Number == row.Copy {
-				return false
-			}
+	e.Present = e.Present.without(func(row counted) bool { return !p.hasCopy(row.Copy) })
+}
+
+// hasCopy reports whether a copy is the newest one of its table.
+func (p *repair) hasCopy(number uint64) bool {
+	for _, c := range p.Copies {
+		if c.Number == number {
+			return true
 		}
-		return true
-	})
+	}
+	return false
 }

@@ -39,6 +39,8 @@ type target struct {
 	Doubt string `json:"doubt,omitempty"`
 	// Keeps says that it has rows whose removal the sink has been told to ignore.
 	Keeps bool `json:"keeps,omitempty"`
+	// Keys has the columns of each key that rows in the topic may have.
+	Keys [][]string `json:"keys,omitempty"`
 	// Claimed says that a user has requested a copy. Messages without a source header then count as this job's own.
 	Claimed bool `json:"claimed,omitempty"`
 }
@@ -46,7 +48,7 @@ type target struct {
 // repair is the comparison of one target with new copies of its tables.
 type repair struct {
 	Number  uint64                `json:"number"`  // begins the keys of its entries
-	Entries int64                 `json:"entries"` // how many it has
+	Entries int64                 `json:"entries"` // how many it has, apart from its index
 	Topic   string                `json:"topic"`
 	Copies  map[uint64]*tableCopy `json:"copies"` // by table
 	// Table has the present columns of the messages, and only this target. Derived names the key columns and the computed columns, which
@@ -58,6 +60,9 @@ type repair struct {
 	ByKey     bool `json:"byKey,omitempty"`
 	// Advanced says that Reconciler.Advance has inserted rows. The repair then outlasts its last copy, to retract them.
 	Advanced bool `json:"advanced,omitempty"`
+	// Indexed says that it has an index (keychange.go). Lacked has the positions in target.Keys of those keys that some row has lacked.
+	Indexed bool  `json:"indexed,omitempty"`
+	Lacked  []int `json:"lacked,omitempty"`
 
 	findings
 }
@@ -76,7 +81,7 @@ type findings struct {
 	// Rekeyed says that rows were deleted under an earlier key, and Kept that rows were spared for target.Keeps.
 	Rekeyed bool `json:"rekeyed,omitempty"`
 	Kept    bool `json:"kept,omitempty"`
-	// Doubled says that rows were spared under an earlier key. The table may still have them under its present key.
+	// Doubled says that rows were spared under an earlier key, although they could not be searched for in the tables.
 	Doubled     bool  `json:"doubled,omitempty"`
 	Corrections int64 `json:"corrections,omitempty"`
 }

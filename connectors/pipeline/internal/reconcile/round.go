@@ -81,8 +81,10 @@ func (r *Reconciler) beginRound() error {
 // corrector writes the corrections of one repair.
 type corrector struct {
 	*repair
-	keeps bool // rows that the tables lack stay
-	write func(key string, c Change) error
+	keeps   bool       // rows that the tables lack stay
+	keys    [][]string // those of the index
+	entries *Entries
+	write   func(key string, c Change) error
 }
 
 // correctorOf returns the corrector of a target, and decides whether that may delete rows.
@@ -98,7 +100,7 @@ func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
 		p.Partial = p.Partial || p.Foreign || p.Unmarked || p.Copies[id] == nil || p.Copies[id].Spent || p.Copies[id].Incomplete
 	}
 	unrecorded := r.Upgraded && !p.Requested && (r.ignores(replica.TruncateTable) || r.ignores(replica.DropTable))
-	c := &corrector{repair: p, keeps: t.Keeps || p.Table.SoftDeletes || unrecorded}
+	c := &corrector{repair: p, keeps: t.Keeps || p.Table.SoftDeletes || unrecorded, keys: r.indexedKeys(t), entries: r.Entries}
 	c.write, err = r.Corrector(&p.Table)
 	return c, err
 }
@@ -112,27 +114,31 @@ func (r *Reconciler) sweep() (err error) {
 		names[p.Number] = name
 	}
 	var done bool
-	var last string // the target that was visited last
+	var ids []string // they are visited after the scan, during which the index must not be read
+	var entries []entry
 	r.scanAt, done = r.Entries.table.Read(r.scanAt, keyed.BatchKeys, func(id *string, e *entry) bool {
-		name, pending := names[binary.BigEndian.Uint64([]byte((*id)[:numberBytes]))]
-		if pending && r.Repairs[name].Round != 0 {
-			last = name
+		ids, entries = append(ids, *id), append(entries, *e)
+		return true
+	})
+	for i, id := range ids {
+		name, pending := names[binary.BigEndian.Uint64([]byte(id[:numberBytes]))]
+		if pending && r.Repairs[name].Round != 0 && id[numberBytes] != ofIndex {
 			if correctors[name] == nil {
 				correctors[name], err = r.correctorOf(name)
 			}
 			if err == nil {
-				pending, err = correctors[name].visit((*id)[numberBytes:], *e, r.Round.Stage)
+				pending, err = correctors[name].visit(id[numberBytes:], entries[i], r.Round.Stage)
 			}
 		}
 		if !pending {
-			r.Entries.table.Delete(flow.HashString(*id), id)
+			r.Entries.table.Delete(flow.HashString(id), &id)
 		}
-		return err == nil
-	})
+		if err != nil {
+			r.scanAt = 0
+			return r.failed(name, err)
+		}
+	}
 	switch {
-	case err != nil:
-		r.scanAt = 0
-		return r.failed(last, err)
 	case !done:
 	case r.Round.Stage == deleting:
 		r.Round.Stage, r.scanAt = correcting, 0
@@ -163,8 +169,7 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 		}
 	}
 	have := c.retractAdvances(&e, emit)
-	c.correct(have, e.Present, key != "", emit)
-	c.Doubled = c.Doubled || c.keeps && len(e.Present) == 0 && len(have.Sum) > 0 && !hasKeyOf(&c.Table, key)
+	c.correct(have, e.Present, key, emit)
 	if c.Requested && key != "" && c.Corrections == before { // the user may want to fill a consumer, or to renew rows before they expire
 		repeat(e.Present, emit)
 	}
@@ -175,7 +180,7 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 // correct emits the corrections for one entry. have is the effect of the topic's messages, and want has the tables'
 // rows. The first case that applies decides:
 //
-//   - If the tables lack the row, and the repair may not delete, the row stays.
+//   - If the tables lack the row, and the repair may not delete, the row stays, unless it has got another key.
 //   - If the topic's sum is unknown, a difference could be wrong. A wanted row is then written as an update with equal
 //     old and new rows. That changes no sum, but corrects the readers that keep the last message of each key. An
 //     unwanted last row is deleted.
@@ -183,18 +188,21 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 //     that the topic lacks are written as such updates too.
 //   - Otherwise the difference is written: by row if there is no key, for only the last message if old rows cannot be
 //     matched, and else for both kinds of reader.
-func (c *corrector) correct(have tally, want bag, hasKey bool, emit func(Change)) {
-	empty := len(have.Sum) == 0 && have.Last == ""
+func (c *corrector) correct(have tally, want bag, key string, emit func(Change)) {
+	empty, stays := len(have.Sum) == 0 && have.Last == "", false
+	if len(want) == 0 && (c.Partial || c.keeps) {
+		want, stays = c.keptRows(key, have)
+		c.Kept = c.Kept || stays && !empty || len(want) > 0
+	}
 	switch {
-	case len(want) == 0 && (c.Partial || c.keeps):
-		c.Kept = c.Kept || !empty
+	case stays:
 	case c.Unknown != "" && len(want) == 0:
 		correctLast(have.Last, nil, emit)
 	case c.Unknown != "":
 		repeat(want, emit)
 	case c.Partial && !empty:
 		repeat(want.without(func(row counted) bool { return have.Sum.has(row.Row) }), emit)
-	case !hasKey:
+	case key == "":
 		correctRow(have.Sum, want, emit)
 	case c.ByKey || c.Compacted:
 		correctLast(have.Last, want, emit)
@@ -226,12 +234,16 @@ func (r *Reconciler) endRound() {
 		case p.Partial:
 			r.doubt(name, "only some of its tables were copied again, or a filter depends on the time, so the copy has deleted nothing"+
 				reloadCures)
-		case p.Doubled && !p.Table.SoftDeletes:
-			r.doubt(name, "the key has changed, and rows may count twice: those under the earlier key were not deleted, because they include "+
-				"the rows that an ignored truncate.table or drop.table has left; to delete both, run")
+		case p.Doubled:
+			r.doubt(name, "a key of new columns has replaced the columns of the earlier key, so rows may count twice: those under the earlier "+
+				"key cannot be told from the rows that an ignored truncate.table or drop.table has left; to delete both, run")
 		case p.Kept && !p.Table.SoftDeletes:
 			r.doubt(name, "they include rows that the source no longer has, because truncate.table or drop.table is not applied"+reloadCures)
 		}
+		if t := r.Targets[name]; t.Doubt == "" && len(t.Tables) == 1 && len(p.Copies) == 1 {
+			t.Keys = [][]string{keyNames(&p.Table)}
+		}
+		r.Garbage = r.Garbage || p.Indexed
 		r.Log.Info("a new copy has been compared with its topic", "target", name, "topic", p.Topic, "corrections", p.Corrections)
 		delete(r.Repairs, name)
 	}
