@@ -149,6 +149,13 @@ var binlogCases = map[string]func(c *changeCase){
 			"DELETE CASCADE")
 		newReplica(c.t, c.changes).warns("foreign key cascades")
 	},
+	"cascading_key_added_under_a_pattern": func(c *changeCase) {
+		c.pattern("t.*")
+		r := c.follow()
+		c.exec("CREATE TABLE p (n INT PRIMARY KEY); INSERT INTO p VALUES (1); " +
+			"ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p (n) ON DELETE CASCADE")
+		r.warns("foreign key cascades")
+	},
 	"specific_offset": func(c *changeCase) {
 		at := positionOf(c.follow())
 		c.exec("INSERT INTO t VALUES (2, 2, '')")

@@ -18,19 +18,26 @@ const cascadingRules = "(delete_rule IN ('CASCADE', 'SET NULL') OR update_rule I
 // foreignKeyWords matches the statements that may add or remove a foreign key.
 var foreignKeyWords = regexp.MustCompile(`(?i)\b(references|foreign|constraint|rename|drop)\b`)
 
+// eachCascade visits the cascading foreign keys of the selected tables.
+func (f *follower) eachCascade(ctx context.Context, visit func(table capture.QualifiedName, constraint string)) error {
+	const query = "SELECT constraint_schema, table_name, constraint_name FROM information_schema.referential_constraints WHERE " +
+		cascadingRules + " ORDER BY 1, 2, 3"
+	return f.each(ctx, query, nil, func(row []*string) bool {
+		if name := (capture.QualifiedName{Schema: *row[0], Name: *row[1]}); f.selects(name) {
+			visit(name, *row[2])
+		}
+		return true
+	})
+}
+
 // cascadeWarnings has a warning for each cascading foreign key of a selected table.
 func (f *follower) cascadeWarnings(ctx context.Context) (warnings []string, _ error) {
 	if f.SnapshotOnly {
 		return nil, nil
 	}
-	const query = "SELECT constraint_schema, table_name, constraint_name FROM information_schema.referential_constraints WHERE " +
-		cascadingRules + " ORDER BY 1, 2, 3"
-	err := f.each(ctx, query, nil, func(row []*string) bool {
-		if name := (capture.QualifiedName{Schema: *row[0], Name: *row[1]}); f.selects(name) {
-			warnings = append(warnings, fmt.Sprintf("%s can become stale: its foreign key %s cascades, and InnoDB does not log the rows that "+
-				"this changes; change them with statements of their own, or copy the table again afterwards", name, *row[2]))
-		}
-		return true
+	err := f.eachCascade(ctx, func(table capture.QualifiedName, constraint string) {
+		warnings = append(warnings, fmt.Sprintf("%s can become stale: its foreign key %s cascades, and InnoDB does not log the rows that "+
+			"this changes; change them with statements of their own, or copy the table again afterwards", table, constraint))
 	})
 	return warnings, err
 }
@@ -53,14 +60,22 @@ func (f *follower) checkCascades(ctx context.Context, name capture.QualifiedName
 
 // followCascades is called for a logged statement that may have changed foreign keys.
 func (f *follower) followCascades(ctx context.Context, statement string) error {
-	if f.Options != nil || f.ByPattern() {
+	var tables []capture.QualifiedName
+	var err error
+	switch {
+	case f.Options != nil:
 		return f.reportCascades(ctx)
+	case f.ByPattern():
+		err = f.eachCascade(ctx, func(table capture.QualifiedName, _ string) { tables = append(tables, table) })
+	default:
+		tables = append(tables, f.single(f.Selection))
 	}
-	name := f.single(f.Selection)
-	if !strings.Contains(strings.ToLower(statement), strings.ToLower(name.Name)) {
-		return nil
+	for _, name := range slices.Compact(tables) {
+		if err == nil && strings.Contains(strings.ToLower(statement), strings.ToLower(name.Name)) {
+			err = f.checkCascades(ctx, name)
+		}
 	}
-	return f.checkCascades(ctx, name)
+	return err
 }
 
 // reportCascades brings the warnings of Capture up to date, and logs the new ones.
