@@ -20,7 +20,7 @@ func (l *link) locate() (string, error) {
 	case l.opt.Locate == nil:
 		return "", errors.New("it has no address")
 	}
-	l.failAfterHelloTimeout("gossip has not told its address")
+	l.failAfterHelloTimeout("gossip has not told its address", "; see whether `weir members` lists it, and whether the nodes reach each other")
 	for {
 		if address, known := l.opt.Locate(l.peer.Member); known {
 			return address, nil
@@ -36,7 +36,7 @@ func (l *link) locate() (string, error) {
 	}
 }
 
-// failAfterHelloTimeout sets the deadline for a step of the link's setup, in place of the last one.
-func (l *link) failAfterHelloTimeout(what string) {
-	l.after(l.opt.Limits.HelloTimeout, func() { l.fail(fmt.Errorf("%s within %v", what, l.opt.Limits.HelloTimeout)) })
+// failAfterHelloTimeout sets the deadline for a step of the link's setup, in place of the last one. advice ends the error.
+func (l *link) failAfterHelloTimeout(what, advice string) {
+	l.after(l.opt.Limits.HelloTimeout, func() { l.fail(fmt.Errorf("%s within %v%s", what, l.opt.Limits.HelloTimeout, advice)) })
 }

@@ -172,7 +172,7 @@ func (l *link) run() error {
 	if err != nil {
 		return err
 	}
-	l.failAfterHelloTimeout("no answer")
+	l.failAfterHelloTimeout("no answer", "")
 	raw, err := l.dial(address)
 	if err != nil {
 		return err
