@@ -160,6 +160,14 @@ var postgresLogCases = map[string]func(c *changeCase){
 		m.lists([]string{"CREATE TABLE outbox (id INT PRIMARY KEY); INSERT INTO outbox VALUES (1), (2); DELETE FROM outbox WHERE id = 1"},
 			"insert outbox 1", "insert outbox 2", "delete outbox 1")
 	},
+	"log_of_new_tables_without_a_key": func(c *changeCase) { // they get no later copy, so the consumer is only told of a rewrite
+		m := c.startedLog("CREATE PUBLICATION log_of_new_tables_without_a_key FOR TABLES IN SCHEMA public")
+		const create = "CREATE TABLE %s (n INT); ALTER TABLE %[1]s REPLICA IDENTITY FULL; INSERT INTO %[1]s VALUES (1)"
+		m.lists([]string{fmt.Sprintf(create, "a")}, "insert a 1")
+		st.Equal(c.t, []int{m.counts[database.EventReload]}, 0)
+		m.lists([]string{fmt.Sprintf(create, "b"), "ALTER TABLE b ALTER n TYPE BIGINT USING n + 1"}, "insert b 1")
+		st.Equal(c.t, []int{m.counts[database.EventReload]}, 1)
+	},
 	"log_of_transient_tables":             func(c *changeCase) { transientTables(c, "ALL TABLES") },
 	"log_of_transient_tables_in_a_schema": func(c *changeCase) { transientTables(c, "TABLES IN SCHEMA public") },
 	"log_without_withheld_columns": func(c *changeCase) { // the older rows in the log have the column that is then withheld and renamed

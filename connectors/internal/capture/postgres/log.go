@@ -125,6 +125,7 @@ func (f *follower) meet(ctx context.Context, oid uint64, d pgDescription, isPart
 //
 // A copy that is marked Born is the exception. If the change precedes the copy's NotBefore, the rows are taken from the log instead.
 // leftToCopy then cancels the copy of a table without a key, and turns any other into a later copy, which replaces no changes.
+// The logged rows may not be all, or may have been converted since, so the consumer is told of that as of any later copy.
 func (f *follower) leftToCopy(t *pgTable, oid uint64) bool {
 	if len(f.At.Snapshots) == 0 {
 		return false
@@ -137,10 +138,32 @@ func (f *follower) leftToCopy(t *pgTable, oid uint64) bool {
 		case !born && covers:
 			return true
 		case born && len(t.key) == 0:
+			if s.Partition == 0 && t.hasLaterFile() {
+				f.announceRepeat(t)
+			}
 			f.At.Snapshots, t.reloading = slices.Delete(slices.Clone(f.At.Snapshots), i, i+1), false
 			i--
 		case born:
+			if s.Partition == 0 { // the copy of one partition cannot be compared with the table's changes
+				f.announceRepeat(t)
+			}
 			f.At.Change(i, func(s *capture.Snapshot) { s.Again, s.Repeats = true, true })
+		}
+	}
+	return false
+}
+
+// announceRepeat emits the EventReload of a later copy that nobody has requested.
+func (f *follower) announceRepeat(t *pgTable) {
+	emitted := cmp.Or(f.shown[t.OID], f.tables[t.OID][0].Definition)
+	f.Push(capture.Item{Kind: capture.EventReload, Repeats: true, From: &capture.RowOrigin{Definition: emitted}})
+}
+
+// hasLaterFile reports whether the table, or a partition, has been rewritten or truncated since it was created.
+func (t *pgTable) hasLaterFile() bool {
+	for oid, storage := range t.Storage {
+		if storage.File != 0 && storage.File != oid {
+			return true
 		}
 	}
 	return false
