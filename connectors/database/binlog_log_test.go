@@ -302,6 +302,22 @@ var mysqlLogCases = map[string]func(c *changeCase){
 		}
 		m.converges()
 	},
+	"log_stopped_in_a_snapshot": func(c *changeCase) { // the rows that it has emitted must not come as new ones again
+		const rows = 20_000
+		c.exec("INSERT INTO t SELECT i * 2 + j + 2, 0, '' FROM " + counting(rows/2) + ", (SELECT 0 j UNION SELECT 1) two")
+		user := c.restrict("REFERENCES ON t", "SELECT ON t")
+		m := c.logOf(database.SnapshotConfig{ChunkRows: 100})
+		m.await(database.EventRead, 150)
+		m.checkpoint()
+		m.stop()
+		c.exec("REVOKE SELECT ON t FROM " + user)
+		m.restore()
+		m.stops("t", "the user may not read it")
+		before := m.counts[database.EventRead]
+		c.exec("GRANT SELECT ON t TO " + user)
+		m.until(func() bool { return m.counts[database.EventSnapshotEnd] > 0 })
+		st.Equal(c.t, []int{m.counts[database.EventDrop], m.counts[database.EventReload], m.counts[database.EventRead] - before}, 0, 1, rows+1)
+	},
 	"log_divided_transaction": func(c *changeCase) { // it has more rows than a checkpoint waits for, the queue and the socket hold
 		c.exec("CREATE USER logged@'127.0.0.1'; GRANT ALL ON *.* TO logged@'127.0.0.1'")
 		c.config.URL = "mysql://logged@" + c.Address + "/"

@@ -136,7 +136,10 @@ func (f *follower) stop(name capture.QualifiedName, reason error) error {
 	} else {
 		f.Context.Log.Warn("a table has stopped, because it can no longer be captured", "table", name.String(), "reason", reason)
 	}
-	if f.At.Scheduled(id) { // the consumer must not wait for that snapshot
+	// The consumer must not wait for a pending snapshot. A log keeps the rows of a dropped table, and would get them twice when the table
+	// returns as a new one. So for a log the table stays known, unless it has no key, which a later copy needs, and has emitted no rows.
+	staysKnown := f.Logs() && t.Definition != nil && (len(t.Definition.Key) > 0 || !f.awaitsCopy(id))
+	if f.At.Scheduled(id) && !staysKnown {
 		f.hold(capture.EventDrop, t.Definition, nil)
 		t = capture.Table{QualifiedName: name}
 	}
