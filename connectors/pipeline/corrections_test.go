@@ -283,7 +283,8 @@ func TestCorrections(t *testing.T) {
 			warning: "no longer has",
 		},
 		"and a shard": {
-			keys: merged, steps: shard + rekeyed + "u reload; u reads 9|z; u ends; t repeats 3|c; t ends", want: ">3c 3c>", warning: "no longer has",
+			keys: merged, steps: shard + rekeyed + "u reload; u reads 9|z; u ends; t repeats 3|c; t ends", want: ">3c 3c> 9z>9z",
+			warning: "no longer has",
 		},
 		"kept rows and a new key column": {
 			steps: kept + "t has id integer, v text, *w text; t repeats 3|c|k; t ends", want: "3c> >3ck", warning: "no longer has",

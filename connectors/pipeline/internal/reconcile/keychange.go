@@ -96,6 +96,11 @@ func sameKeyColumns(a, b string) bool {
 	return a == b || fieldsOf(a) != nil && slices.Equal(names(a), names(b))
 }
 
+// mayBeEarlier reports whether a message key may have the columns of a key that its table no longer has.
+func (c *corrector) mayBeEarlier(messageKey string) bool {
+	return c.mixed || !hasKeyOf(&c.Table, messageKey)
+}
+
 // keptRows decides about a key or a row that the tables lack, in a target that keeps rows. It reports whether the topic stays as it is,
 // and otherwise returns the rows that it must have instead.
 func (c *corrector) keptRows(messageKey string, have tally) (want bag, stays bool) {
@@ -110,7 +115,7 @@ func (c *corrector) keptRows(messageKey string, have tally) (want bag, stays boo
 	if moved {
 		return nil, false
 	}
-	c.Doubled = c.Doubled || row != "" && !certain && !hasKeyOf(&c.Table, messageKey)
+	c.Doubled = c.Doubled || row != "" && !certain && c.mayBeEarlier(messageKey)
 	// A message has retracted a row that this key never had. The row was converted, or is deleted under its earlier key.
 	unbalanced := messageKey != "" && slices.ContainsFunc(have.Sum, func(c counted) bool { return c.N < 0 })
 	return want.plus(counted{Row: row, N: 1}), !unbalanced

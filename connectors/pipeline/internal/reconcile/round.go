@@ -83,6 +83,7 @@ type corrector struct {
 	*repair
 	keeps   bool       // rows that the tables lack stay
 	keys    [][]string // those of the index
+	mixed   bool       // the target has several tables and has had several keys, so Table does not tell which key is the present one
 	entries *Entries
 	write   func(key string, c Change) error
 }
@@ -101,6 +102,7 @@ func (r *Reconciler) correctorOf(name string) (_ *corrector, err error) {
 	}
 	unrecorded := r.Upgraded && !p.Requested && (r.ignores(replica.TruncateTable) || r.ignores(replica.DropTable))
 	c := &corrector{repair: p, keeps: t.Keeps || p.Table.SoftDeletes || unrecorded, keys: r.indexedKeys(t), entries: r.Entries}
+	c.mixed = len(t.Tables) > 1 && len(t.Keys) > 1
 	c.write, err = r.Corrector(&p.Table)
 	return c, err
 }
@@ -173,7 +175,7 @@ func (c *corrector) visit(id string, e entry, s stage) (pending bool, err error)
 	if c.Requested && key != "" && c.Corrections == before { // the user may want to fill a consumer, or to renew rows before they expire
 		repeat(e.Present, emit)
 	}
-	c.Rekeyed = c.Rekeyed || s == deleting && c.Corrections > before && !hasKeyOf(&c.Table, key)
+	c.Rekeyed = c.Rekeyed || s == deleting && c.Corrections > before && c.mayBeEarlier(key)
 	return false, err
 }
 
