@@ -16,13 +16,12 @@ function compressAssets() {
 export default defineConfig({
   base: './',
   plugins: [{ name: 'compress-assets', apply: 'build', writeBundle: compressAssets }],
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   build: {
     target: 'es2022',
     assetsInlineLimit: 0,
     license: { fileName: 'LICENSES.txt' }, // of all libraries in the bundle
     modulePreload: { polyfill: false },
-    rollupOptions: { output: { entryFileNames: 'assets/weir.js', chunkFileNames: 'assets/[name].js', assetFileNames: 'assets/weir[extname]' } },
+    rolldownOptions: { output: { entryFileNames: 'assets/weir.js', chunkFileNames: 'assets/[name].js', assetFileNames: 'assets/weir[extname]' } },
   },
   // `npm run dev` shows a node's data: WEIR_NODE=http://127.0.0.1:8081.
   server: { proxy: Object.fromEntries(['/weir', '/jobs'].map((p) => [p, process.env.WEIR_NODE ?? 'http://127.0.0.1:8081'])) },

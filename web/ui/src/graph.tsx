@@ -51,7 +51,7 @@ export function layout(vertices: { id: string; width: number; height: number }[]
 }
 
 /** The middle of the side of a node that faces a point of another rank. */
-function port(n: dagre.Node, towards: Box, down: boolean): Box {
+function port(n: Box & { width: number; height: number }, towards: Box, down: boolean): Box {
   if (down) return { x: n.x, y: n.y + Math.sign(towards.y - n.y) * n.height / 2 }
   return { x: n.x + Math.sign(towards.x - n.x) * n.width / 2, y: n.y }
 }
@@ -109,7 +109,7 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
       <button type="button" class="btn" aria-label="Zoom in" onClick={() => setZoom(scale * 1.4)}>+</button><button type="button" class="btn" onClick={() => setZoom(fit)}>Fit</button></div>}
     <svg class="defs" aria-hidden="true"><defs><pattern id="hatch" width="5" height="5" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="5" height="5" style={{ fill: 'var(--held-b)' }} /><rect width="1.5" height="5" style={{ fill: 'var(--held-f)' }} /></pattern></defs></svg>
     <div class={vertices.length > manyVertices ? 'scroll graphbox' : 'scroll'} ref={box}>
-      <svg class={'graph' + (far ? ' far' : '')} style={{ width: l.w * scale, height: l.h * scale, marginInline: l === across ? 0 : 'auto' }} viewBox={`0 0 ${l.w} ${l.h}`} role="group" aria-label="Graph of the job">
+      <svg class={'graph' + (far ? ' far' : '')} style={{ width: `${l.w * scale}px`, height: `${l.h * scale}px`, marginInline: l === across ? 0 : 'auto' }} viewBox={`0 0 ${l.w} ${l.h}`} role="group" aria-label="Graph of the job">
         {edges.map((e, i) => {
           const n = rates.get(e)
           const dammed = work.get(e.from)?.kind === 'held' && work.get(e.to)?.kind !== 'none'

@@ -92,7 +92,7 @@ export function Drawing({ watch, links, boxes, picked }: { watch: Watch; links: 
   const nodes = nodesOf(links, watch, boxes).map((n) => ({ ...n, height, width: Math.max(172, 28 + 8.6 * n.first.length) }))
   const down = innerWidth <= 720
   const l = useMemo(() => layout(nodes, links, down), [JSON.stringify(links), down])
-  return <div class="scroll"><svg class="graph" style={{ width: l.w, height: l.h }} role="group" aria-label="Lineage">
+  return <div class="scroll"><svg class="graph" style={{ width: `${l.w}px`, height: `${l.h}px` }} role="group" aria-label="Lineage">
     <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
       <path class="bz" d="M0 0l8 4l-8 4z" /></marker>
     {l.lines.map((line) => <path class="flow" stroke-width="1.5" marker-end="url(#arrow)" d={line.d} />)}

@@ -123,8 +123,8 @@ export function ResultRows({ run, view, narrow }: { run: Run; view: string; draw
   const align = columns.map((c) => (/^(\w*INT\b|DECIMAL|FLOAT|DOUBLE)/.test(c.type) ? 'n' : ''))
   const rows = [...(view === 'table' ? run.table : run.changes).entries()].slice(-shownRows)
   if (rows.length === 0) return <Empty title={run.running ? 'No rows yet.' : 'The result has no rows.'} />
-  return <div class="scroll"><table class="result" style={{ minWidth: 130 * columns.length, maxWidth: narrow ? 44 + 240 * columns.length : undefined }}>
-    <thead><tr><th style={{ width: 44 }} />
+  return <div class="scroll"><table class="result" style={{ minWidth: `${130 * columns.length}px`, maxWidth: narrow ? `${44 + 240 * columns.length}px` : undefined }}>
+    <thead><tr><th style={{ width: '44px' }} />
       {columns.map((c, k) => <th class={align[k]}>{c.name}<span class="sub">{c.type}</span></th>)}</tr></thead>
     <tbody>{rows.map(([place, r]) => <tr key={place}><td class="q">{view === 'changes' && r.op}</td>
       {r.values.map((v, k) => <td key={k + ':' + v} class={align[k] + (view === 'table' && r.op === '+U' ? ' fresh' : '')}>

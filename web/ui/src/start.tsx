@@ -81,7 +81,7 @@ function Form({ p }: { p: Choice }) {
   }
   return <form class="form" onSubmit={submit}>
     <div class="h"><h2>{p.name}</h2><span class="q">{p.doc}</span></div>
-    {(p.params ?? []).map((q) => <label><span>{q.name}<span class="sub">{q.doc}</span></span><input name={'param.' + q.name} type={isSecret(q.name) ? 'password' : 'text'} defaultValue={q.default} autocomplete="off" /></label>)}
+    {(p.params ?? []).map((q) => <label><span>{q.name}<span class="sub">{q.doc}</span></span><input name={'param.' + q.name} {...(isSecret(q.name) ? { type: 'password' } : { type: 'text' })} defaultValue={q.default} autocomplete="off" /></label>)}
     <label><span>Parallelism<span class="sub">empty for the cluster's default</span></span><input name="parallelism" type="number" min="1" /></label>
     <label><span>From a savepoint<span class="sub">its path or URL</span></span><input name="from" autocomplete="off" /></label>
     {error && <div class="banner" role="alert"><Mark kind="fail" /><span class="wrapany">{error}</span></div>}
