@@ -20,7 +20,7 @@ import (
 // TestMain sees to it that no test leaves a goroutine behind. Proto.Actor starts one that sleeps for a second when the first
 // dead letter comes.
 func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1"))
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewThrottle.func1.1"))
 }
 
 // quietly keeps Proto.Actor's log out of the tests'.

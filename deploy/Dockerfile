@@ -1,9 +1,9 @@
 # An image with the static binary, its licences and the public certificate authorities, and nothing else. The binary has the time zones.
-FROM python:3.13-slim AS wheel
+FROM python:3.14-slim AS wheel
 COPY python/weir/_cloudpickle/requirements.txt .
 RUN pip download --no-deps --only-binary :all: --require-hashes --requirement requirements.txt --dest /wheel
 
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 # The binary embeds cloudpickle, so that Python functions work without a network in an image that adds Python.

@@ -1,5 +1,5 @@
 # The operator's image. Build it from the root of the repository: docker build -f kubernetes/Dockerfile -t weir-operator .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN cd kubernetes && CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /out/weir-operator ./cmd/weir-operator

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) {
 	// Proto.Actor's throttle of dead letters ends with the process only.
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1"))
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewThrottle.func1.1"))
 }
 
 // goldens are jobs whose output is known: computed by plain loops.

@@ -41,7 +41,7 @@ func newJSONEncoder[T any]() Encoder[T] {
 }
 
 // replaced is what encoding/json writes for a byte that is not valid UTF-8.
-var replaced = []byte(`\ufffd`)
+var replaced = []byte("\ufffd")
 
 func isNoNumber(v reflect.Value) bool {
 	return v.CanFloat() && (math.IsNaN(v.Float()) || math.IsInf(v.Float(), 0))

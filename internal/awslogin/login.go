@@ -122,7 +122,7 @@ func (r Role) Assume(conf aws.Config) aws.CredentialsProvider {
 }
 
 // Provider is the provider of Config, but reads nothing until it is used. Keys from a profile's file are read again for each call,
-// since somebody may rotate them.
+// since somebody may rotate them. Some providers of the SDK report the real expiry, so this cache renews early too.
 func (l Login) Provider(region string) aws.CredentialsProvider {
 	return aws.NewCredentialsCache(aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 		conf, err := l.Config(region)
@@ -134,5 +134,5 @@ func (l Login) Provider(region string) aws.CredentialsProvider {
 		key, err := conf.Credentials.Retrieve(ctx)
 		key.CanExpire = key.CanExpire || strings.HasPrefix(key.Source, "SharedConfigCredentials")
 		return key, err
-	}))
+	}), renewEarly)
 }

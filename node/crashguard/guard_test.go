@@ -112,6 +112,21 @@ func TestWhatEndsARowOfCrashes(t *testing.T) {
 	}
 }
 
+func TestJobOfAGoroutine(t *testing.T) {
+	for header, want := range map[string]flow.JobID{
+		`[running] {job: orders, vertex: 0}`:            "orders",
+		`[running] {job: "orders-1"}`:                   "orders-1",
+		`[running] {actor: "\", job: b", job: "a \"]"}`: `a "]`,
+		`[running] {subjob: a}`:                         "",
+		`[running]`:                                     "",
+		`[running labels:{"job": "a", "vertex": "0"}]`:  "a", // from a release that was built with Go 1.26
+	} {
+		if got := parseCrash("goroutine 9 "+header+":\nmain.f()\n", "job").job; got != want {
+			t.Errorf("%s: got %q, want %q", header, got, want)
+		}
+	}
+}
+
 func TestASmallAllocationInAFullHeapBlamesNobody(t *testing.T) {
 	const trace = "\ngoroutine 9 [running labels:{\"job\": \"a\"}]:\nruntime.mallocgc(0x40, 0x0, 0x1)\n"
 	for live, want := range map[int64]int{100: 1, 900: 0} {

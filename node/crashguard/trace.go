@@ -22,7 +22,9 @@ const (
 
 var (
 	// goroutineHeader has the state of a goroutine, and its labels.
-	goroutineHeader = regexp.MustCompile(`(?m)^goroutine \d+ [^\[\n]*\[(.*)\]:$`)
+	goroutineHeader = regexp.MustCompile(`(?m)^goroutine \d+ [^\[\n]*\[(.*):$`)
+	// labelPair is a label and its value. Go 1.27 quotes them only if necessary, and the trace of an earlier release has all quoted.
+	labelPair = regexp.MustCompile(`("(?:[^"\\]|\\.)*"|[\w./]+): ("(?:[^"\\]|\\.)*"|[\w./]*)`)
 	// allocation is a frame that allocates, with its size if the trace shows that reliably.
 	allocation = regexp.MustCompile(`(?m)^runtime\.mallocgc\((?:0x([0-9a-f]+),)?`)
 	// function is the name in a frame.
@@ -87,11 +89,17 @@ func place(frames string) string {
 
 // jobOf returns the job among the labels in a goroutine's header, or "".
 func jobOf(state, label string) flow.JobID {
-	_, rest, _ := strings.Cut(state, strconv.Quote(label)+": ")
-	quoted, err := strconv.QuotedPrefix(rest)
-	if err != nil { // the goroutine has no such label
-		return ""
+	for _, pair := range labelPair.FindAllStringSubmatch(state, -1) {
+		if unquote(pair[1]) == label {
+			return flow.JobID(unquote(pair[2]))
+		}
 	}
-	job, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
-	return flow.JobID(job)
+	return ""
+}
+
+func unquote(s string) string {
+	if text, err := strconv.Unquote(s); err == nil {
+		return text
+	}
+	return s
 }

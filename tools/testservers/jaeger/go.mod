@@ -1,6 +1,6 @@
 module github.com/weirstream/weir/tools/testservers/jaeger
 
-go 1.26.8
+go 1.27.3
 
 tool github.com/jaegertracing/jaeger/cmd/jaeger
 
