@@ -27,7 +27,7 @@ include mk/servers.mk mk/jars.mk mk/connectors.mk $(wildcard connectors/*/testda
 
 .DEFAULT_GOAL := help
 help:
-	@echo 'These targets need Go 1.26, git and a POSIX shell, and what their line says.'
+	@echo 'These targets need Go 1.27, git and a POSIX shell, and what their line says.'
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
 env:
@@ -99,7 +99,7 @@ BENCH_PYTHON = $(sort $(dir $(shell git -C bench ls-files '*.py')))
 
 .PHONY: lint-bench
 lint-bench:
-	python3 -m venv bin/pylint && bin/pylint/bin/pip install -q --no-compile 'ruff>=0.12' 'mypy>=1.16' 'psycopg>=3.2'
+	python3 -m venv bin/pylint && bin/pylint/bin/pip install -q --no-compile ruff mypy 'psycopg>=3.2'
 	cd bench && ../bin/pylint/bin/ruff check $(BENCH_PYTHON) && ../bin/pylint/bin/ruff format --check $(BENCH_PYTHON)
 	cd bench && for folder in $(BENCH_PYTHON); do ../bin/pylint/bin/mypy $$folder*.py || exit 1; done
 	cd tools/limits && ../../bin/pylint/bin/ruff check . && ../../bin/pylint/bin/ruff format --check . && ../../bin/pylint/bin/mypy .
@@ -138,7 +138,7 @@ docs: ## regenerate the reference pages of the manual
 	go test ./connectors/pipeline ./internal/formats ./internal/lint ./node/cli ./node/settings ./sql/table ./web \
 		-run '^Test[A-Za-z]*Reference$$|ConfigDoc' -rewrite
 
-docs-site: bin/docs-site bin/docs-site-npm ## build the manual as a site, in out/site; needs Python 3.11 and npm
+docs-site: bin/docs-site bin/docs-site-npm ## build the manual as a site, in out/site; needs Python 3.14 and npm
 	bin/docs-site/bin/python tools/site/build.py
 
 dist: ## build archives, packages and an image in dist/: PLATFORMS=linux/amd64 VERSION=1.2.3; needs pip

@@ -116,7 +116,7 @@ bench-cep: ## package cep against flink-cep, and by the length of a match: BENCH
 bench-graph: ## PageRank and components on 10 million edges against plain loops: BENCHARGS="-edges 1000000 -parallelism 2"
 	go run ./bench/graphs $(BENCHARGS)
 
-bench-ml: ## online logistic regression against river: BENCHARGS="-rows 5000000". Needs Python 3.11 or newer
+bench-ml: ## online logistic regression against river: BENCHARGS="-rows 5000000". Needs Python
 	bin/river/bin/python -c "import river" 2>/dev/null || { python3 -m venv bin/river && bin/river/bin/pip install -q river==0.27.0; }
 	go run ./bench/learning $(BENCHARGS)
 

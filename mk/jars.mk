@@ -4,12 +4,12 @@ SDKS   = bin/jars/flink1 bin/jars/flink2
 JAVAC  = javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --release 17 -proc:none
 RUNNER = $(sort $(shell find jars/java/src -type f))
 
-# Flink's examples cannot be a dependency, because Maven does not find their parent POM.
-FLINK_EXAMPLES = org.apache.flink:flink-examples-streaming:2.3.0
+# Flink's examples cannot be a dependency, because Maven does not find their parent POM. Later versions of the plugin need it for a copy too.
+FLINK_EXAMPLES = org.apache.maven.plugins:maven-dependency-plugin:2.8:copy -Dartifact=org.apache.flink:flink-examples-streaming:2.3.0
 
 $(SDKS:=/lib): bin/jars/%/lib: jars/java/%/pom.xml
 	rm -rf $@ && $(MAVEN)
-	$(if $(filter flink2,$*),mvn -q -B dependency:copy -Dartifact=$(FLINK_EXAMPLES) -DoutputDirectory=$@)
+	$(if $(filter flink2,$*),mvn -q -B $(FLINK_EXAMPLES) -DoutputDirectory=$@)
 	touch $@
 
 # The SDK alone, as sdk.sha256 pins it.

@@ -8,8 +8,11 @@ CONDA = micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge
 # $(call install,PACKAGES) installs Debian's packages.
 install = { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(1); }
 
+# $(call older-python,FOLDER,VERSION) makes an environment for a program that does not run on the Python of .python-version.
+older-python = { test -x $(1)/bin/pip || micromamba create -q -y -p $(CURDIR)/$(1) -c conda-forge python=$(2) pip; }
+
 # PYFLINK names a Python that has PyFlink already.
-INSTALL_PYFLINK = { python3 -m venv bin/pyflink && bin/pyflink/bin/pip install -q apache-flink==2.3.0; }
+INSTALL_PYFLINK = { $(call older-python,bin/pyflink,3.12) && bin/pyflink/bin/pip install -q apache-flink==2.3.0; }
 FLINK_PYTHON    = $(or $(PYFLINK),bin/pyflink/bin/python)
 
 bin/kafka bin/scala bin/flink-sql bin/ranger: bin/%: tools/testservers/%/pom.xml
@@ -43,7 +46,7 @@ bin/jmx: tools/testservers/jmx/pom.xml tools/testservers/jmx/Read.java
 
 # This release of dbt does not start with Python 3.11.
 bin/dbt/bin/dbt:
-	$(if $(PYTHON),$(PYTHON) -m venv bin/dbt,micromamba create -q -y -p $(CURDIR)/bin/dbt -c conda-forge python=3.10 pip)
+	$(if $(PYTHON),$(PYTHON) -m venv bin/dbt,$(call older-python,bin/dbt,3.10))
 	bin/dbt/bin/pip install -q dbt-flink-adapter==1.3.11
 
 bin/jaeger: tools/testservers/jaeger/go.mod

@@ -85,11 +85,11 @@ chaos-tables: build ## statements on materialized tables and queries on three no
 	go run ./chaos/cmd -node bin/node -tables -nodes 3 -slots 4 -network plain -rate 500 -round 20s \
 		-kinds actor,kill-leader,kill-taskmanager,leave -faults $(or $(FAULTS),100) -duration $$((3 * $(or $(FAULTS),100)))s $(CHAOSARGS)
 
-test-limits: build bin/s3server ## the limits that the manual states, at each and past it, on three nodes: LIMITSARGS="--only Avro --slow". Needs Python 3.10 and 6 GB
+test-limits: build bin/s3server ## the limits that the manual states, at each and past it, on three nodes: LIMITSARGS="--only Avro --slow". Needs Python and 6 GB
 	python3 tools/limits/run.py --node bin/node $(LIMITSARGS); cases=$$?; $(if $(LIMITSARGS),,$(LIMIT_TESTS) &&) exit $$cases
 LIMIT_TESTS = WEIR_TEST_LIMITS=1 WEIR_S3_SERVER=$(CURDIR)/bin/s3server go test -p 1 ./cep ./ml ./local ./connectors/files -run '^TestLimit'
 
-test-multi-join: build ## multi-way joins at parallelism 4 on two nodes under kill -9, against SQLite: JOINARGS=--measure compares state and CPU instead. Needs Python 3.10 and Linux
+test-multi-join: build ## multi-way joins at parallelism 4 on two nodes under kill -9, against SQLite: JOINARGS=--measure compares state and CPU instead. Needs Python and Linux
 	python3 tools/limits/multijoin.py --node bin/node $(JOINARGS)
 
 test-overload: build ## a job on three nodes beside 50 busy processes, for five minutes; it must not restart
@@ -186,14 +186,14 @@ test-docs-site: docs-site ## the site in chromium: links, anchors, search, light
 	@which chromium >/dev/null || $(call install,chromium)
 	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec site.test.js
 
-test-python: build ## the Python package, installed from its wheel: ruff, mypy and pytest, or only some files: PYTESTS=tests/test_run.py. Needs Python 3.9 or newer
-	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile 'ruff>=0.12' 'mypy>=1.16' 'pytest>=8' pandas nbclient ipykernel
+test-python: build ## the Python package, installed from its wheel: ruff, mypy and pytest, or only some files: PYTESTS=tests/test_run.py. Needs Python
+	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile ruff mypy pytest pandas nbclient ipykernel
 	rm -rf python/build bin/wheel && bin/pytest/bin/pip wheel -q --no-deps -w bin/wheel ./python
 	bin/pytest/bin/pip install -q --force-reinstall bin/wheel/weir-*.whl
 	cd python && ../bin/pytest/bin/ruff check . && ../bin/pytest/bin/ruff format --check . && ../bin/pytest/bin/mypy
 	cd python && WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs $(PYTESTS)
 
-test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Java 17
+test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Java 17 and micromamba
 	$(INSTALL_PYFLINK)
 	WEIR_TEST_PYFLINK=$(CURDIR)/bin/pyflink/bin/python $(MAKE) test-python
 
@@ -201,7 +201,7 @@ test-python-connectors: build bin/kafka ## Python streams against Apache Kafka (
 	WEIR_EXECUTABLE=$(CURDIR)/bin/node WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 ./python
 
 test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the JDBC examples. Needs Maven, Java 17 and Python; PYFLINK=python also checks the answers on Flink
-	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile 'pytest>=8'
+	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile pytest
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
 test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka databases $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
@@ -244,8 +244,8 @@ test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDB
 test-pgclients: bin/pgclients databases ## psql, drivers, ORMs, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs Python, Node.js, Maven and Java 17
 	WEIR_TEST_DATABASES=1 WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
 
-test-superset: ## Superset draws a chart over time of a materialized table. Needs Python 3.11
-	python3 -m venv bin/superset && bin/superset/bin/pip install -q --no-compile -r tools/testservers/pgclients/superset.txt
+test-superset: ## Superset draws a chart over time of a materialized table. Needs micromamba
+	$(call older-python,bin/superset,3.11) && bin/superset/bin/pip install -q --no-compile -r tools/testservers/pgclients/superset.txt
 	WEIR_TEST_SUPERSET=$(CURDIR)/bin/superset/bin/python go test -count=1 -v ./node -run '^TestPostgresSuperset'
 
 test-yarn: $(SAMPLE_JAR)

@@ -18,7 +18,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "26"
       - run: make docs-site
       - uses: actions/upload-pages-artifact@v4
         with:

@@ -32,7 +32,7 @@ jobs:
       matrix:
         name: ${{ fromJSON(needs.list.outputs.names) }}
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm # the suites install packages of Debian 12
+    container: golang:1.27-bookworm # the suites install packages of Debian 12
     timeout-minutes: 300
     steps:
       - uses: actions/checkout@v5
@@ -41,10 +41,15 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: "22"
+          node-version: "26"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
       - uses: mamba-org/setup-micromamba@v2
       - run: |
-          apt-get update -q && apt-get install -y --no-install-recommends maven openjdk-17-jdk-headless python3-venv
+          apt-get update -q && apt-get install -y --no-install-recommends maven
+          micromamba create -q -y -p /opt/python -c conda-forge "python=$(cat .python-version)" pip && echo /opt/python/bin >>"$GITHUB_PATH"
           git config --global --add safe.directory "$PWD"
       - run: .ci/suites "$SUITE"
         env:

@@ -168,7 +168,7 @@ func (f *pythonFlags) run(c *cobra.Command, args []string) error {
 	}
 	interpreter, err := exec.LookPath(cmp.Or(f.interpreter, os.Getenv("PYFLINK_CLIENT_EXECUTABLE"), "python3"))
 	if err != nil {
-		return fmt.Errorf("cannot start Python: %w; install Python 3.9 or newer, or name it with -pyclientexec", err)
+		return fmt.Errorf("cannot start Python: %w; install Python 3.14 or newer, or name it with -pyclientexec", err)
 	}
 	if _, err := f.config(c.Context(), c); err != nil { // fail before the program starts, if there is no cluster
 		return err

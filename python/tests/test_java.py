@@ -325,7 +325,7 @@ def members(classpath, names):
     """Returns each class's kind, and its members with their descriptors, as a compiled caller refers to them."""
     found, owner = set(), ""
     lines = call("javap", "-J-XX:TieredStopAtLevel=1", "-protected", "-s", "-cp", classpath, *names).splitlines()
-    for line, following in zip(lines, [*lines[1:], ""]):
+    for line, following in zip(lines, [*lines[1:], ""], strict=True):
         if declared := re.match(r"\S.*?(class|interface) ([\w.$]+)", line):
             owner = declared[2]
             found.add((owner, declared[1]))

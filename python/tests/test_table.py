@@ -48,7 +48,7 @@ def test_the_answers_are_pyflinks():
 
 def test_the_programs_of_the_guide(weir, tmp_path):
     guide = (FOLDER.parents[2] / "docs" / "go" / "table-api.md").read_text(encoding="utf-8")
-    for program, printed in zip(re.findall(r"```python\n(.*?)```", guide, re.DOTALL), [" 1200 |", "+I["]):
+    for program, printed in zip(re.findall(r"```python\n(.*?)```", guide, re.DOTALL), [" 1200 |", "+I["], strict=True):
         (tmp_path / "guide.py").write_text(program)
         done = weir.call("run", "--local", "-py", "guide.py")
         assert done.returncode == 0 and printed in done.stdout, done.stderr
@@ -76,7 +76,7 @@ def test_errors_name_the_operation_and_the_expression(weir):
     body = "".join(f"try: {call}\nexcept Exception as error: print(repr(str(error)))\n" for call in cases)
     lines = run(weir, body).splitlines()
     assert len(lines) == len(cases)
-    for (call, message), line in zip(cases.items(), lines):
+    for (call, message), line in zip(cases.items(), lines, strict=True):
         assert message in ast.literal_eval(line), call
 
 

@@ -69,7 +69,7 @@ func pythonCommand(s *Stage) (*exec.Cmd, error) {
 		found, err = filepath.Abs(found)
 	}
 	if err != nil {
-		return nil, connectors.Permanent(fmt.Errorf("cannot start Python for a function: %v; install Python 3.9 or newer where the job "+
+		return nil, connectors.Permanent(fmt.Errorf("cannot start Python for a function: %v; install Python 3.14 or newer where the job "+
 			"runs, or set %s", err, keyPython))
 	}
 	path, err := importPath(s, found, interpreter == client)

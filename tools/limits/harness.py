@@ -78,7 +78,7 @@ class Cluster:
         self.ports: dict[str, int] = {}  # of the follower, by the names in PORT_SETTINGS
 
     @contextmanager
-    def running(self, nodes: int = 3, slots: int = 1) -> Iterator["Cluster"]:
+    def running(self, nodes: int = 3, slots: int = 1) -> Iterator[Cluster]:
         ports = [{name: next(self.free) for name in PORT_SETTINGS} for _ in range(nodes)]
         join = ",".join(f"127.0.0.1:{own['weir.gossip']}" for own in ports)
         self.root.mkdir(exist_ok=True)
@@ -120,7 +120,7 @@ class Cluster:
                 raise Refused((self.root / f"node{i}.log").read_text()[-2000:])
         try:
             members = self.request("GET", "/weir/v1/members")["members"]
-        except (OSError, Refused):
+        except OSError, Refused:
             return ""
         return next((m["http"] for m in members if m["leader"] and len(members) == len(self.nodes)), "")
 

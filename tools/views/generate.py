@@ -7,7 +7,7 @@ compares its columns. Noise then adds NULLs, and the values of other rows.
 import json
 import re
 from collections import defaultdict
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from random import Random
 
 from schema import Column, Object, Schema, Type
@@ -60,7 +60,7 @@ def fits(hint: str | None, column: Column) -> bool:
 class Generator:
     def __init__(self, schema: Schema, views: list[Object], rows: int, seed: int) -> None:
         self.random, self.rows = Random(seed), rows
-        self.today = datetime.now(timezone.utc).replace(hour=0, minute=0, second=0, microsecond=0)
+        self.today = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
         self.tables = {o: schema.columns(o.oid) for o in schema.closure(views) if o.is_table}
         queries = ["\n".join(o.text for o in schema.closure([view])) for view in views]
         self.hints = [hints(query) for query in queries]

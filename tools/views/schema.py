@@ -33,7 +33,7 @@ class Type:
     name: str
     category: str  # pg_type.typcategory
     labels: tuple[str, ...] = ()  # of an enum
-    parts: tuple["Type", ...] = ()  # the element of an array, or the fields of a composite type
+    parts: tuple[Type, ...] = ()  # the element of an array, or the fields of a composite type
 
 
 @dataclass(frozen=True)

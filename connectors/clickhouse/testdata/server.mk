@@ -2,7 +2,7 @@
 
 CONNECTOR_SUITES += clickhouse
 bin/chdb:
-	python3 -m venv $@ && $@/bin/pip install -q --no-compile chdb-core==26.11.1 || { rm -rf $@; exit 1; }
+	python3 -m venv $@ && $@/bin/pip install -q --no-compile chdb-core==26.12.0 || { rm -rf $@; exit 1; }
 # The packages are unpacked, because installing them would start a service.
 bin/clickhouse:
 	mkdir -p $@.debs && cd $@.debs && apt-get install -s --no-install-recommends clickhouse-server | awk '/^Inst/ { print $$2 }' | \

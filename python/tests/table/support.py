@@ -84,7 +84,7 @@ def show(table, ordered=False):
 def values(table, **expressions):
     """Prints the values of each expression in a line."""
     with table.select(*(e.alias(name) for name, e in expressions.items())).execute().collect() as rows:
-        for name, *column in zip(expressions, *rows):
+        for name, *column in zip(expressions, *rows, strict=True):
             print(name, column)
 
 
