@@ -5,6 +5,8 @@ import (
 	"sync"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/casemap"
 )
 
 // Key maps a string to its sort key, which is valid UTF-8 without a zero byte. Any goroutine may call it.
@@ -60,7 +62,7 @@ func lower(keeps func(rune) bool) Key {
 			if keeps(c) {
 				return c
 			}
-			return unicode.ToLower(c)
+			return casemap.Lower(c)
 		}, text)
 	}
 }
@@ -70,7 +72,7 @@ func Capitals() string {
 	var all []rune
 	for _, r := range unicode.CaseRanges {
 		for c := rune(r.Lo); c <= rune(r.Hi); c++ {
-			if unicode.ToLower(c) != c {
+			if casemap.Lower(c) != c {
 				all = append(all, c)
 			}
 		}
@@ -86,7 +88,7 @@ func OfLower(lowered string) (name, uncased string) {
 		return LowerASCII, ""
 	}
 	uncased = strings.Map(func(c rune) rune { // the server may have an older version of Unicode
-		if unicode.ToLower(c) == c {
+		if casemap.Lower(c) == c {
 			return -1
 		}
 		return c

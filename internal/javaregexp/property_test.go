@@ -11,7 +11,8 @@ import (
 )
 
 // reclassified are the characters of Unicode 13 whose properties a later version has changed.
-var reclassified = setOf(0xc04, 0xf82, 0xf83, 0x10fc, 0x1734, 0xab69, 0x11080, 0x11081, 0x16fe2, 0x16fe3)
+var reclassified = union(set{{0x363, 0x36f}, {0x1dd3, 0x1de6}},
+	setOf(0x295, 0xc04, 0xf82, 0xf83, 0x10fc, 0x1734, 0x30fb, 0xab69, 0xff65, 0x11080, 0x11081, 0x1171e, 0x16fe2, 0x16fe3))
 
 // TestPropertiesEqualJava compares each named class on all characters that Java 17 has.
 func TestPropertiesEqualJava(t *testing.T) {

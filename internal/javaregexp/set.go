@@ -5,6 +5,8 @@ import (
 	"slices"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/casemap"
 )
 
 // span is the characters from first to last.
@@ -121,13 +123,13 @@ func (f folding) key(c rune) rune {
 	if f == exact || f == foldASCII && c >= utf8.RuneSelf {
 		return c
 	}
-	return unicode.ToLower(unicode.ToUpper(c))
+	return casemap.Lower(casemap.Upper(c))
 }
 
 // variants returns the characters that match c. In Java, a letter without a capital, such as ß, has variants only within a word.
 func (f folding) variants(c rune, inWord bool) set {
 	key := f.key(c)
-	if f == exact || !inWord && key == unicode.ToUpper(c) {
+	if f == exact || !inWord && key == casemap.Upper(c) {
 		return setOf(c)
 	}
 	candidates := []rune{key, 'İ', 'ı'} // simple folding keeps these two apart from i
@@ -148,7 +150,7 @@ func (f folding) between(first, last rune) set {
 			break
 		}
 		for c := rune(r.Lo); c <= rune(r.Hi); c++ {
-			if s[:1].has(unicode.ToUpper(c)) || s[:1].has(f.key(c)) {
+			if s[:1].has(casemap.Upper(c)) || s[:1].has(f.key(c)) {
 				s = append(s, span{c, c})
 			}
 		}

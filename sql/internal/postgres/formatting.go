@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/weirstream/weir/internal/casemap"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -18,9 +19,9 @@ func defineFormatting() {
 	functions.define("initcap text: text", func(a arguments) (types.Value, error) {
 		inWord := false
 		return strings.Map(func(r rune) rune {
-			convert := unicode.ToUpper
+			convert := casemap.Upper
 			if inWord {
-				convert = unicode.ToLower
+				convert = casemap.Lower
 			}
 			inWord = unicode.In(r, unicode.Letter, unicode.Nd, unicode.Nl, unicode.Other_Alphabetic)
 			return convert(r)

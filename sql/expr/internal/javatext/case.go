@@ -4,6 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/casemap"
 )
 
 // Lower and Upper try three ways in turn: return s if it is ASCII and has no letter to convert, flip the letters of an
@@ -59,7 +61,7 @@ func upperUnicode(s string) string {
 		case c >= 'ß' && specialUpper[c] != "": // ß is the lowest key, so ASCII skips the lookup
 			out = append(out, specialUpper[c]...)
 		default:
-			out = utf8.AppendRune(out, unicode.ToUpper(c))
+			out = utf8.AppendRune(out, casemap.Upper(c))
 		}
 	}
 	return string(out)
@@ -69,7 +71,7 @@ func upperUnicode(s string) string {
 // dot, and a sigma at the end of a word takes its final form.
 func lowerUnicode(s string) string {
 	if !strings.Contains(s, "Σ") && !strings.Contains(s, "İ") {
-		return strings.ToLower(s)
+		return strings.Map(casemap.Lower, s)
 	}
 	out := make([]byte, 0, len(s)+1)
 	for i, c := range s {
@@ -79,7 +81,7 @@ func lowerUnicode(s string) string {
 		case c == 'Σ' && isFinalSigma(s[:i], s[i+len("Σ"):]):
 			out = append(out, "ς"...)
 		default:
-			out = utf8.AppendRune(out, unicode.ToLower(c))
+			out = utf8.AppendRune(out, casemap.Lower(c))
 		}
 	}
 	return string(out)

@@ -1,9 +1,12 @@
 package javatext
 
 import (
+	"hash/crc32"
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"unicode"
+	"unicode/utf8"
 )
 
 // The fast paths for ASCII agree with the standard library.
@@ -55,5 +58,18 @@ func TestPlainURLsEqualOthers(t *testing.T) {
 	}
 	if plain == 0 {
 		t.Error("no URL is plain")
+	}
+}
+
+// The checksum comes from Python 3.12, which has Unicode 15. If a new Go changes it, add the characters to package casemap.
+func TestCasesAreThoseOfUnicode15(t *testing.T) {
+	var all []byte
+	for c := range rune(unicode.MaxRune + 1) {
+		if utf8.ValidRune(c) {
+			all = append(all, Upper(string(c))+Lower(string(c))...)
+		}
+	}
+	if got := crc32.ChecksumIEEE(all); got != 0x731525e3 {
+		t.Errorf("the cases of all characters have the checksum %#x", got)
 	}
 }
