@@ -116,7 +116,7 @@ CONCURRENT = ./connectors/kafka ./connectors/files ./local ./node ./actors/... .
 race: ## the engine's short tests, or those of PKG=, under the race detector; needs a C compiler
 	@CGO_ENABLED=1 $(RARE_GC) $(GOTEST) -- -race -short -timeout 30m $(PARALLEL) $(ONLY_RUN) $(if $(filter command line,$(origin PKG)),$(PKG),$(CONCURRENT))
 
-servers: bin/s3server bin/kafka bin/iceberg databases
+servers: bin/s3server bin/kafka bin/iceberg databases java17
 
 # The long tests mostly wait for servers and timeouts, so twice as many packages run as there are cores.
 # With AFTER=bin/short-tests, it leaves out what the last `make test` has run completely. `make test-large` runs those at full size.

@@ -51,7 +51,7 @@ test-pipeline-histories: bin/iceberg databases bin/postgresql bin/mysql bin/mong
 		-history.sinks='$(or $(SINKS),iceberg kafka jdbc-postgres jdbc-mariadb clickhouse elasticsearch)' \
 		-history.behaviors='$(or $(BEHAVIORS),evolve try_evolve lenient ignore exception)'
 
-bin/spark: tools/testservers/spark/pom.xml
+bin/spark: tools/testservers/spark/pom.xml | java17
 	$(MAVEN) -DexcludeTransitive
 	python3 -m venv $@/python && $@/python/bin/pip install -q --no-compile pyspark==4.1.4 && touch $@
 

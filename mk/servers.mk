@@ -25,6 +25,16 @@ bin/s3server: tools/testservers/go.mod tools/testservers/go.sum $(wildcard tools
 databases:
 	@test -x /usr/bin/kcat -a -x /usr/sbin/mariadbd -a -n "$(wildcard /usr/lib/postgresql/*/bin/postgres)" || $(call install,postgresql mariadb-server kcat)
 
+# SQL's functions are compared with Java 17, which Flink ships with, and some servers run on no later release. JAVA17 names another JDK.
+export WEIR_TEST_JAVA17 = $(or $(JAVA17),$(CURDIR)/bin/java17)
+DEBIAN_JAVA17 = /usr/lib/jvm/java-17-openjdk-$$(dpkg --print-architecture)
+
+java17:
+ifndef JAVA17
+	@test -x $(DEBIAN_JAVA17)/bin/javac || $(call install,openjdk-17-jdk-headless)
+	@test -e bin/java17 || { mkdir -p bin && ln -sfn $(DEBIAN_JAVA17) bin/java17; }
+endif
+
 kerberos:
 	@which krb5kdc kadmin.local kinit >/dev/null || $(call install,krb5-kdc krb5-admin-server krb5-user)
 
@@ -36,9 +46,9 @@ bin/opensearch: tools/testservers/opensearch/pom.xml tools/testservers/opensearc
 	$(MAVEN)
 	cp tools/testservers/opensearch/Node.java $@ && touch $@
 
-bin/hadoop: tools/testservers/hadoop/pom.xml $(wildcard tools/testservers/hadoop/*.java)
+bin/hadoop: tools/testservers/hadoop/pom.xml $(wildcard tools/testservers/hadoop/*.java) | java17
 	$(MAVEN)
-	javac -proc:none -nowarn -cp '$@/*' -d $@ tools/testservers/hadoop/*.java && touch $@
+	javac --release 17 -proc:none -nowarn -cp '$@/*' -d $@ tools/testservers/hadoop/*.java && touch $@
 
 bin/jmx: tools/testservers/jmx/pom.xml tools/testservers/jmx/Read.java
 	$(MAVEN)

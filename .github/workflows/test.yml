@@ -28,6 +28,6 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version-file: .python-version
-      - name: Install the databases
-        run: sudo make databases
+      - name: Install the databases and Java 17
+        run: mkdir bin && sudo make databases java17
       - run: .ci/run

@@ -267,9 +267,13 @@ func TestCorrections(t *testing.T) {
 			steps: "t truncate; t + 3|c; t rewritten; t - 3|C; t ends", want: ">3C 3c>", warning: "truncate.table",
 		},
 
-		"kept rows and another key":      {steps: rekeyed + "t repeats 3|c; t ends", want: ">3c 3c>", warning: "no longer has"},
-		"in csv":                         {keys: "key.format: csv", steps: rekeyed + "t repeats 3|c; t ends", want: "3c> >3c", warning: "no longer has"},
-		"and no row that is kept":        {steps: rekeyed + "t repeats 1|a; t repeats 2|b; t repeats 3|c; t ends", want: ">1a 1a> >2b 2b> >3c 3c>"},
+		"kept rows and another key": {steps: rekeyed + "t repeats 3|c; t ends", want: ">3c 3c>", warning: "no longer has"},
+		"in csv": {
+			keys: "key.format: csv", steps: rekeyed + "t repeats 3|c; t ends", want: "3c> >3c", warning: "no longer has",
+		},
+		"and no row that is kept": {
+			steps: rekeyed + "t repeats 1|a; t repeats 2|b; t repeats 3|c; t ends", want: ">1a 1a> >2b 2b> >3c 3c>",
+		},
 		"and a delete before the copy":   {steps: rekeyed + "t - 3|c; t ends", want: ">3c >3c 3c> 3c>", warning: "no longer has"},
 		"and a delete with only the key": {steps: kept + "t has id integer, *v text; t - ?|c; t ends", want: "3c>", warning: "no longer has"},
 		"and an update of the earlier key": {

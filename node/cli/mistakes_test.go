@@ -35,7 +35,7 @@ func TestMistakes(t *testing.T) {
 		{"flag", run("copy", "--paralelism", "2"), 2, "unknown flag: --paralelism: did you mean --parallelism?; see node run --help"},
 		{"flag, nothing near", run("copy", "--elephant"), 2, "unknown flag: --elephant; see node run --help"},
 		{"flag of one letter", run("copy", "-x"), 2, "unknown shorthand flag: 'x' in -x; see node run --help"},
-		{"flag's value", run("copy", "--checkpoint-interval", "1"), 2, `missing unit in duration`},
+		{"flag's value", run("copy", "--checkpoint-interval", "1"), 2, `must be a duration like "30s"`},
 		{"no cluster", []string{"run", "copy", "--node", "127.0.0.1:1"}, 4,
 			"no node answers at 127.0.0.1:1: start one with node start, or use --node HOST:PORT"},
 		{"local only", []string{"run", "copy", "--restore", "latest"}, 2, "--restore is for --local; on a cluster use --from-savepoint"},

@@ -2,7 +2,7 @@
 
 CONNECTOR_SUITES += cassandra
 CONNECTOR_BENCHES += cassandra
-bin/cassandra: connectors/cassandra/testdata/server/pom.xml
+bin/cassandra: connectors/cassandra/testdata/server/pom.xml | java17
 	$(MAVEN)
 	python3 -m venv $@/python && $@/python/bin/pip install -q cassandra-driver && touch $@
 test-cassandra: bin/cassandra ## Cassandra against its server. Needs Maven, Java 17 and Python

@@ -11,7 +11,7 @@ test-iceberg: bin/iceberg ## Iceberg against its REST catalog, its Java library 
 
 CONNECTOR_SUITES += iceberg-catalogs
 # The version is also in hive/pom.xml. PyIceberg needs the method get_table, which later ones lack.
-bin/iceberg-catalogs: connectors/iceberg/testdata/hive/pom.xml
+bin/iceberg-catalogs: connectors/iceberg/testdata/hive/pom.xml | java17
 	$(MAVEN)
 	mvn -q -B dependency:copy -Dartifact=org.apache.hive:hive-standalone-metastore-server:4.0.0:tar.gz:bin -DoutputDirectory=$@
 	tar -xf $@/hive-*.tar.gz -C $@ --strip-components 1 apache-hive-metastore-4.0.0-bin/scripts

@@ -95,13 +95,13 @@ func find(t *testing.T) string {
 	if testing.Short() {
 		t.Skip("starts Java")
 	}
-	java, err := subprocess.FindJava(nil)
+	java, err := subprocess.FindJava(map[string]string{subprocess.JavaHome: os.Getenv("WEIR_TEST_JAVA17")})
 	if err != nil {
-		t.Skip(err)
+		t.Skipf("%v: make test-all installs a JDK 17", err)
 	}
 	modules, err := exec.CommandContext(t.Context(), java, "--list-modules").Output()
 	if err != nil || !strings.Contains(string(modules), "jdk.compiler@17") {
-		t.Skipf("%s is not that of a JDK 17", java)
+		t.Skipf("%s is not that of a JDK 17: make test-all installs one, and names it in WEIR_TEST_JAVA17", java)
 	}
 	return java
 }

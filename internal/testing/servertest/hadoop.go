@@ -25,7 +25,7 @@ func HDFS(t testing.TB, properties ...string) *Hadoop {
 	s, jars, port := New(t, "WEIR_TEST_HADOOP_JARS", "test-connectors ONLY=hdfs")
 	h := &Hadoop{Server: s, ConfDir: s.Dir, control: Address(port + 4)}
 	s.Ready = Listens(h.control)
-	s.Args = Java("-Xmx768m", "--add-opens", "java.base/java.lang=ALL-UNNAMED", "-XX:+UseSerialGC", "-Djava.net.preferIPv4Stack=true")
+	s.Args = Java17("-Xmx768m", "--add-opens", "java.base/java.lang=ALL-UNNAMED", "-XX:+UseSerialGC", "-Djava.net.preferIPv4Stack=true")
 	if config := os.Getenv("KRB5_CONFIG"); config != "" {
 		s.Args = append(s.Args, "-Djava.security.krb5.conf="+config)
 	}

@@ -62,6 +62,15 @@ func Java(args ...string) []string {
 	return append([]string{"java", "-Xmx384m", "-XX:TieredStopAtLevel=1"}, args...)
 }
 
+// Java17 is Java for a server that does not run on the current release. The Makefile names that JDK in WEIR_TEST_JAVA17.
+func Java17(args ...string) []string {
+	command := Java(args...)
+	if home := os.Getenv("WEIR_TEST_JAVA17"); home != "" {
+		command[0] = filepath.Join(home, "bin", "java")
+	}
+	return command
+}
+
 // Start starts the server, or starts it again after Kill, and waits until it is ready.
 func (s *Server) Start() {
 	s.T.Helper()

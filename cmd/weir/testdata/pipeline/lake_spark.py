@@ -13,6 +13,7 @@ from pyspark.errors import PySparkException
 from pyspark.sql import SparkSession
 
 os.environ["SPARK_LOCAL_IP"] = "127.0.0.1"
+os.environ["JAVA_HOME"] = os.environ["WEIR_TEST_JAVA17"]  # Spark 4.1 does not run on Java 25
 scratch = tempfile.TemporaryDirectory()
 settings: dict[str, Any] = {
     "spark.driver.extraClassPath": os.environ["WEIR_TEST_SPARK"] + "/*",

@@ -56,7 +56,7 @@ func CassandraNode(t testing.TB, certificate string) *Cassandra {
 	); err != nil {
 		t.Fatal(err)
 	}
-	s.Args = servertest.Java("-Xmx768m", "-XX:+UseSerialGC", "-Djava.net.preferIPv4Stack=true", "-Dlogback.configurationFile="+logging)
+	s.Args = servertest.Java17("-Xmx768m", "-XX:+UseSerialGC", "-Djava.net.preferIPv4Stack=true", "-Dlogback.configurationFile="+logging)
 	agents, _ := filepath.Glob(filepath.Join(jars, "jamm-*.jar"))
 	for _, agent := range agents {
 		s.Args = append(s.Args, "-javaagent:"+agent)

@@ -34,7 +34,7 @@ func Hive(t testing.TB) *servertest.Server {
 	}
 	const jdo = "-Djavax.jdo.option.Connection"
 	const pack = "org.apache.hadoop.hive.metastore."
-	java := servertest.Java("-XX:+UseSerialGC", "-cp", dir+"/*", "--add-opens=java.base/java.net=ALL-UNNAMED",
+	java := servertest.Java17("-XX:+UseSerialGC", "-cp", dir+"/*", "--add-opens=java.base/java.net=ALL-UNNAMED",
 		jdo+"URL=jdbc:postgresql://"+db.Address+"/postgres", jdo+"DriverName=org.postgresql.Driver", jdo+"UserName=weir",
 		"-Dmetastore.warehouse.dir=file:"+s.Dir+"/warehouse", "-Dmetastore.thrift.bind.host=127.0.0.1",
 		"-Dmetastore.task.threads.always="+pack+"events.EventCleanerTask",
