@@ -98,7 +98,7 @@ func jobOf(state, label string) flow.JobID {
 }
 
 func unquote(s string) string {
-	if text, err := strconv.Unquote(s); err == nil {
+	if text, err := strconv.Unquote(s); err == nil { // otherwise it has no quotes
 		return text
 	}
 	return s
