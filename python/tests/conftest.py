@@ -22,7 +22,8 @@ class Weir:
         self.executable, self.directory = os.environ["WEIR_EXECUTABLE"], pathlib.Path(directory)
 
     def start(self, *arguments, log=subprocess.PIPE, **options):
-        environment = os.environ | {"PYFLINK_CLIENT_EXECUTABLE": sys.executable}
+        path = os.pathsep.join([os.path.dirname(sys.executable), os.environ["PATH"]])  # a node needs the client's version of Python
+        environment = os.environ | {"PYFLINK_CLIENT_EXECUTABLE": sys.executable, "PATH": path}
         return subprocess.Popen(
             [self.executable, *map(str, arguments)],
             cwd=self.directory, env=environment, stdout=log, stderr=log, encoding="utf-8", **options,
