@@ -58,12 +58,12 @@ func floatText(f float64, bits int, t types.Type) string {
 
 func timeText(at time.Time, stored *sql.ColumnType) string {
 	layout, era := "-01-02 15:04:05.999999", ""
-	switch _, digits, fixed := stored.DecimalSize(); {
+	switch digits, _, fixed := stored.DecimalSize(); {
 	case stored.DatabaseTypeName() == "DATE":
 		layout = "-01-02"
 	case stored.DatabaseTypeName() == "TIMESTAMPTZ":
 		layout += "-07"
-	case fixed && digits > 0 && digits <= 6: // MySQL prints trailing zeros
+	case fixed && digits > 0 && digits <= 6: // MySQL prints trailing zeros. PostgreSQL's driver reports a precision of 0
 		layout = "-01-02 15:04:05." + strings.Repeat("0", int(digits))
 	}
 	year := at.Year()
