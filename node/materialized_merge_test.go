@@ -11,7 +11,8 @@ import (
 // Under a backlog, the readers of a table get its net changes. Each checkpoint still shows all tables after the same rows.
 func TestBulkUpdatesAreMerged(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		const keys, files, rows = 2000, 4, 30_000
+		// A checkpoint just after merging has begun turns it off for most of a file, so the count must cover several.
+		const keys, files, rows = 2000, 8, 30_000
 		r := newChangeRig(t, 1, "taskmanager.numberOfTaskSlots=2")
 		s := r.session()
 		s.expect("SET 'parallelism.default' = '2'", "")
