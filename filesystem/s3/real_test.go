@@ -306,7 +306,7 @@ func TestRealRefusals(t *testing.T) {
 	}{
 		"bucket": {func(o *Options) { o.URL = "s3://not-there/x" }, []string{`there is no bucket "not-there": create it`, at}},
 		"secret": {func(o *Options) { o.SecretKey = "not-the-secret" }, []string{`access to bucket "weir" denied`, "SignatureDoesNotMatch", "from the configuration"}},
-		"key":    {func(o *Options) { o.AccessKey = "somebody" }, []string{`access to bucket "weir" denied`, "UserNotFound"}},
+		"key":    {func(o *Options) { o.AccessKey = "somebody" }, []string{`access to bucket "weir" denied`, "InvalidAccessKeyId"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := open(t, at, c.change)
