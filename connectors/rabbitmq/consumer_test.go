@@ -2,7 +2,6 @@ package rabbitmq
 
 import (
 	"crypto/tls"
-	"io"
 	"log/slog"
 	"net"
 	"strings"
@@ -11,9 +10,9 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
-type panickingReader struct{ io.Reader }
+type panickingCache struct{ tls.ClientSessionCache }
 
-func (panickingReader) Read([]byte) (int, error) { panic("in the loop") }
+func (panickingCache) Get(string) (*tls.ClientSessionState, bool) { panic("in the loop") }
 
 func TestAPanicOfAConsumerFailsItsReader(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -22,7 +21,7 @@ func TestAPanicOfAConsumerFailsItsReader(t *testing.T) {
 	}
 	defer l.Close()
 	c := &consumer{
-		broker: &Broker{URLs: []string{"amqp://" + l.Addr().String()}, TLS: &tls.Config{Rand: panickingReader{}}},
+		broker: &Broker{URLs: []string{"amqp://" + l.Addr().String()}, TLS: &tls.Config{ClientSessionCache: panickingCache{}}},
 		reader: &connectors.ReaderContext{Log: slog.Default(), Wake: func() {}},
 	}
 	ctx := c.start()
