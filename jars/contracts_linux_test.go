@@ -99,7 +99,7 @@ func TestMeterHasARate(t *testing.T) {
 func (s suite) runForLog(args ...string) string {
 	s.Helper()
 	out, err := exec.CommandContext(s.Context(), s.node, append([]string{"run", "--local", cheapJVM}, args...)...).CombinedOutput()
-	if err != nil {
+	if err != nil || strings.Contains(string(out), "sun.misc.Unsafe has been called") {
 		s.Fatalf("%v\n%s", err, out)
 	}
 	return string(out)

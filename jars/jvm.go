@@ -33,6 +33,10 @@ var openedPackages = []string{
 	"java.util.concurrent.atomic", "java.util.concurrent.locks", "sun.net.util", "sun.nio.ch",
 }
 
+// nativeAccess allows what Flink and its connectors do. Otherwise Java 25 prints warnings on which a user cannot act. Java 17 would
+// refuse the first in the form of an option.
+var nativeAccess = []string{"-Dsun.misc.unsafe.memory.access=allow", "--enable-native-access=ALL-UNNAMED"}
+
 // fetcher is operators.Context.Fetch.
 type fetcher = func(digest string, size int64, to io.Writer) error
 
@@ -283,5 +287,5 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 	for _, name := range openedPackages {
 		own = append(own, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
 	}
-	return exec.Command(java, slices.Concat(own, subprocess.JavaOptions(l.settings), main)...), nil
+	return exec.Command(java, slices.Concat(nativeAccess, own, subprocess.JavaOptions(l.settings), main)...), nil
 }
