@@ -3,6 +3,7 @@ package hadooprpc
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"testing"
 )
 
@@ -57,4 +58,18 @@ func FuzzParsers(f *testing.F) {
 			t.Error("a field is longer than its packet")
 		}
 	})
+}
+
+func TestTunnelDropsTheOpeningInAnyPieces(t *testing.T) {
+	const sent = "hrpc\x09\x00\x00" + "\x00\x00\x00\x07context" + "calls"
+	for size := 1; size <= len(sent); size++ {
+		var through tunnel
+		var got []byte
+		for piece := range slices.Chunk([]byte(sent), size) {
+			got = append(got, through.afterOpening(piece)...)
+		}
+		if string(got) != "calls" {
+			t.Errorf("in pieces of %d bytes: got %q", size, got)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package hadooprpc
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"net"
 
@@ -79,21 +80,35 @@ func (p *protected) follow(b []byte) error {
 
 // Tunnel returns a connection for the HDFS library, which believes that it uses simple authentication. Its own login with a token
 // supports neither integrity nor privacy.
-func (c *Conn) Tunnel() net.Conn { return &tunnel{Conn: c.conn, inner: c, skip: 2} }
+func (c *Conn) Tunnel() net.Conn { return &tunnel{Conn: c.conn, inner: c} }
 
 type tunnel struct {
 	net.Conn
-	inner *Conn
-	skip  int // writes: the library's header and connection context, which the login has replaced
+	inner   *Conn
+	opening []byte // what has arrived of the library's header and connection context, which the login has replaced
+	opened  bool
+}
+
+// afterOpening returns the part of b that follows the opening, however the library divides its writes.
+func (t *tunnel) afterOpening(b []byte) []byte {
+	const header, length = 7, 4 // bytes; the context follows its length
+	if t.opened {
+		return b
+	}
+	t.opening = append(t.opening, b...)
+	if len(t.opening) < header+length {
+		return nil
+	}
+	end := header + length + int(binary.BigEndian.Uint32(t.opening[header:]))
+	t.opened = len(t.opening) >= end
+	return t.opening[min(end, len(t.opening)):]
 }
 
 func (t *tunnel) Write(b []byte) (int, error) {
-	if t.skip > 0 {
-		t.skip--
-		return len(b), nil
-	}
-	if err := t.inner.write(b); err != nil {
-		return 0, err
+	if calls := t.afterOpening(b); len(calls) > 0 {
+		if err := t.inner.write(calls); err != nil {
+			return 0, err
+		}
 	}
 	return len(b), nil
 }
