@@ -40,9 +40,11 @@ before(async () => {
     receivers: { otlp: { protocols: { grpc: { endpoint: at('grpc') }, http: { endpoint: at('http') } } } },
     exporters: { jaeger_storage_exporter: { trace_storage: 'all' }, prometheus: { endpoint: at('collected') } },
   }))])
-  cluster.spawn('statsd', process.execPath, [import.meta.dirname + '/node_modules/statsd/stats.js', cluster.file('statsd.json', JSON.stringify({
-    address: '127.0.0.1', port: port.statsd, mgmt_address: '127.0.0.1', mgmt_port: port.statsdAdmin, backends: [],
-  }))])
+  const removedLog = 'data:text/javascript,import util from "node:util"; util.log = console.log' // StatsD's last release still calls it
+  cluster.spawn('statsd', process.execPath, ['--import', removedLog, import.meta.dirname + '/node_modules/statsd/stats.js',
+    cluster.file('statsd.json', JSON.stringify({
+      address: '127.0.0.1', port: port.statsd, mgmt_address: '127.0.0.1', mgmt_port: port.statsdAdmin, backends: [],
+    }))])
   await until('InfluxDB is up', () => influx('CREATE DATABASE flink'))
   await until('Jaeger is up', () => json(`http://${at('query')}/api/services`))
   const reporter = (prefix, options) => Object.fromEntries(Object.entries(options).map(([k, v]) => [`${prefix}.${k}`, v]))
