@@ -123,7 +123,7 @@ servers: bin/s3server bin/kafka bin/iceberg databases java17
 # SLOW=skip leaves out the tests of `make test-slow`, and SLOW=run runs only those, unless RUN names others.
 SLOW_FLAG = $(if $(filter-out skip run,$(SLOW)),$(error SLOW=$(SLOW) is unknown: use skip or run))$(if $(SLOW),-$(SLOW) '^($(SLOW_NAMES))$$')
 LONGEST = ./connectors/kafka ./node ./chaos ./connectors/iceberg ./connectors/database ./connectors/files ./node/sqlsuite
-test-all: servers ## all Go tests, with real servers; needs Maven, Java 17, Python and root on Debian
+test-all: servers ## all Go tests, with real servers; needs Maven, Java 25, Python and root on Debian
 	@WEIR_S3_SERVER=$(CURDIR)/bin/s3server WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_ICEBERG=$(CURDIR)/bin/iceberg WEIR_TEST_DATABASES=1 \
 		$(GOTEST) $(if $(AFTER),-after $(AFTER)) -slowest 10 -- -count=1 -timeout 30m -p $$((2 * $(CORES))) $(SLOW_FLAG) \
 		$(ONLY_RUN) $(if $(filter ./...,$(PKG)),$(LONGEST)) $(PKG)
@@ -145,7 +145,7 @@ dist: ## build archives, packages and an image in dist/: PLATFORMS=linux/amd64 V
 	rm -f dist/weir_* dist/SHA256SUMS
 	cd deploy/packaging && go run . -platforms "$(PLATFORMS)" -version "$(VERSION)"
 
-# Rebuilds sql/worker/java/worker.jar, which is committed, after a change to its sources. Needs Java 17.
+# Rebuilds sql/worker/java/worker.jar, which is committed, after a change to its sources. Needs Java 25.
 java-worker:
 	rm -rf bin/java-worker && mkdir -p bin/java-worker/fallback
 	cd sql/worker/java && javac --release 11 -g:source,lines -d $(CURDIR)/bin/java-worker $$(find api src -name '*.java')

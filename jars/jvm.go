@@ -243,7 +243,7 @@ func (j *jvm) start(ctx context.Context, l *launch) (err error) {
 func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 	java, err := subprocess.FindJava(l.settings)
 	if err != nil {
-		return nil, connectors.Permanent(fmt.Errorf("cannot start Java: %v; a jar needs Java 17 or newer on the client and on every "+
+		return nil, connectors.Permanent(fmt.Errorf("cannot start Java: %v; a jar needs Java 25, or at least 17, on the client and on every "+
 			"node: install it, or set JAVA_HOME or %s", err, subprocess.JavaHome))
 	}
 	sdk, err := findSDK(ctx, l.release, l.log, l.progress)

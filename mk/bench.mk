@@ -19,10 +19,10 @@ bench-small-jobs: build ## the CPU and memory of 100 small or idle jobs on one n
 bench-sharing: build ## a small job and look-ups beside a job that saturates their node: BENCHARGS="-baseline BINARY". Needs Linux
 	go run ./bench/sharing $(BENCHARGS)
 
-bench-jars: build bin/jars/flink2/sdk ## the same job jars on Weir and on Flink: BENCHARGS="-queries q0,sum -seconds 20 -kills 0". Needs Maven and Java 17
+bench-jars: build bin/jars/flink2/sdk ## the same job jars on Weir and on Flink: BENCHARGS="-queries q0,sum -seconds 20 -kills 0". Needs Maven and Java 25
 	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink2/sdk go run ./bench/jars $(BENCHARGS)
 
-bench-load: build ## checkpoints under backpressure, rescaling and autoscaling, beside Flink: ONLY=checkpoints or rescale. Needs Java 17 and Maven
+bench-load: build ## checkpoints under backpressure, rescaling and autoscaling, beside Flink: ONLY=checkpoints or rescale. Needs Java 25 and Maven
 ifneq ($(ONLY),rescale)
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	go run ./bench/load/checkpoints -python $(FLINK_PYTHON) $(if $(ONLY),$(BENCHARGS))
@@ -31,7 +31,7 @@ ifneq ($(ONLY),checkpoints)
 	go run ./bench/load/rescale $(if $(ONLY),$(BENCHARGS))
 endif
 
-bench-jar-tables: build bin/jars/flink2/sdk bin/jars/flink2/test.jar ## a Table program against its SQL script. Needs Maven and Java 17
+bench-jar-tables: build bin/jars/flink2/sdk bin/jars/flink2/test.jar ## a Table program against its SQL script. Needs Maven and Java 25
 	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink2/sdk go run ./bench/jartables $(BENCHARGS)
 
 bench-state: ## the state backends pebble and runs against plain Pebble, the heap and their memory budget
@@ -47,7 +47,7 @@ bin/flink-plugins: bench/remote/pom.xml
 	mvn -q -B -f $< dependency:copy-dependencies -DexcludeTransitive -Dmdep.stripVersion -DoutputDirectory=$(CURDIR)/$@/s3
 	touch $@
 
-bench-remote-state-flink: build bin/s3server bin/flink-plugins ## the same beside Flink's ForSt and RocksDB. Needs Maven and Java 17
+bench-remote-state-flink: build bin/s3server bin/flink-plugins ## the same beside Flink's ForSt and RocksDB. Needs Maven and Java 25
 	$(INSTALL_PYFLINK)
 	go run ./bench/remote -engines weir,forst,rocksdb -skewed -scenes fifth -state 200 -memory 64 -after 20s $(BENCHARGS)
 
@@ -69,7 +69,7 @@ bench-changes: build ## filling a materialized table, and one change of a small 
 bench-joinplans: build ## the default plan of random joins against the better of two: BENCHARGS="--joins 20"
 	python3 bench/tables/joinplans.py $(BENCHARGS)
 
-bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
+bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 25
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)
 
@@ -94,7 +94,7 @@ bin/flink-steady: bench/steady/pom.xml
 	mvn -q -B -f $< dependency:copy-dependencies -DexcludeTransitive -DoutputDirectory=$(CURDIR)/$@
 	touch $@
 
-bench-steady: build bin/flink-steady bin/kafka ## CPU and latency of jobs that keep up with Kafka, beside Flink: BENCHARGS="--jobs dedup --rates 2000". Needs Linux and Java 17
+bench-steady: build bin/flink-steady bin/kafka ## CPU and latency of jobs that keep up with Kafka, beside Flink: BENCHARGS="--jobs dedup --rates 2000". Needs Linux and Java 25
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt -r bench/steady/requirements.txt
 	bin/duckdb/bin/python bench/steady/run.py --flink $(FLINK_PYTHON) $(BENCHARGS)
@@ -109,7 +109,7 @@ bench-growth: build ## the memory of the everyday queries at ten times the input
 
 bench-libraries: bench-cep bench-graph bench-ml ## the benchmarks cep, graph and ml
 
-bench-cep: ## package cep against flink-cep, and by the length of a match: BENCHARGS="-events 1000000". Needs a JDK 17
+bench-cep: ## package cep against flink-cep, and by the length of a match: BENCHARGS="-events 1000000". Needs Java 25
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	go run ./bench/cep -python $(FLINK_PYTHON) $(BENCHARGS)
 
@@ -120,11 +120,11 @@ bench-ml: ## online logistic regression against river: BENCHARGS="-rows 5000000"
 	bin/river/bin/python -c "import river" 2>/dev/null || { python3 -m venv bin/river && bin/river/bin/pip install -q river==0.27.0; }
 	go run ./bench/learning $(BENCHARGS)
 
-bench-python: build ## Python functions against PyFlink: BENCHARGS="--scalar-rows 3000000 --keyed-rows 500000". Needs Linux and Java 17
+bench-python: build ## Python functions against PyFlink: BENCHARGS="--scalar-rows 3000000 --keyed-rows 500000". Needs Linux and Java 25
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	$(FLINK_PYTHON) bench/python/run.py $(BENCHARGS)
 
-bench-java: build ## the same Java functions in Weir and in Flink. Needs Java 17 and Linux
+bench-java: build ## the same Java functions in Weir and in Flink. Needs Java 25 and Linux
 	test -n "$(PYFLINK)" || $(INSTALL_PYFLINK)
 	$(FLINK_PYTHON) bench/java/run.py bin/node $(BENCHARGS)
 

@@ -16,7 +16,7 @@ test-gcs: bin/gcs ## gs:// against fake-gcs-server
 
 CONNECTOR_SUITES += hdfs
 CONNECTOR_BENCHES += hdfs
-test-hdfs: bin/hadoop kerberos ## hdfs:// against Hadoop, with and without Kerberos. Needs Maven and Java 17
+test-hdfs: bin/hadoop kerberos ## hdfs:// against Hadoop, with and without Kerberos. Needs Maven and Java 25
 	WEIR_TEST_KERBEROS=1 WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 ./filesystem/hdfs/...
-bench-hdfs: bin/hadoop ## jobs against a bare loop over the client: ROWS=100000. Needs Maven and Java 17
+bench-hdfs: bin/hadoop ## jobs against a bare loop over the client: ROWS=100000. Needs Maven and Java 25
 	WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test ./filesystem/hdfs $(STOREBENCH)

@@ -1,6 +1,7 @@
 # The Java of package jars. Each rule exists for both SDKs, and builds in bin/jars/flink1 or bin/jars/flink2.
 
 SDKS   = bin/jars/flink1 bin/jars/flink2
+# Flink's own target is Java 17, and the libraries of some jobs run on nothing later.
 JAVAC  = javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --release 17 -proc:none
 RUNNER = $(sort $(shell find jars/java/src -type f))
 
@@ -37,7 +38,7 @@ $(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) $(wildcard
 	@cat $(SOURCES) | sha256sum | cut -c1-64 > $(@D)/runner/sources.sha256
 	jar --create --no-manifest --date 2026-01-01T00:00:00Z --file $@ -C $(@D)/runner .
 
-# Rebuilds the committed runner.jar of each SDK, after a change to their sources. Needs Maven and Java 17.
+# Rebuilds the committed runner.jar of each SDK, after a change to their sources. Needs Maven and Java 25.
 jars-runner: $(SDKS:=/runner.jar)
 	for sdk in $(notdir $(SDKS)); do cp bin/jars/$$sdk/runner.jar jars/java/$$sdk; done
 

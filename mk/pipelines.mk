@@ -12,7 +12,7 @@ test-pipeline-basics: databases ## the README's examples, a pipeline whose node 
 	@WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 $(GOTEST) -slowest 4 -- -count=1 -timeout=20m \
 		-run '^Test(OperatePipeline(OfTheReadme|Job|CommitLag|Resync)|TablesIn(Postgres|MySQL))$$' ./cmd/weir ./connectors/jdbc
 
-test-released-pipelines: databases bin/opensearch bin/chdb bin/mongodb ## the checkpoints of earlier releases resume, with each source and sink. Needs Maven, Java 17, Python and micromamba
+test-released-pipelines: databases bin/opensearch bin/chdb bin/mongodb ## the checkpoints of earlier releases resume, with each source and sink. Needs Maven, Java 25, Python and micromamba
 	WEIR_TEST_DATABASES=1 WEIR_TEST_CHDB=$(CURDIR)/bin/chdb WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch WEIR_TEST_MONGODB=$(CURDIR)/bin/mongodb \
 		go test ./cmd/weir -run '^TestReleasedPipelines$$' -count=1 -v -timeout=20m
 
@@ -55,14 +55,14 @@ bin/spark: tools/testservers/spark/pom.xml | java17
 	$(MAVEN) -DexcludeTransitive
 	python3 -m venv $@/python && $@/python/bin/pip install -q --no-compile pyspark==4.1.4 && touch $@
 
-test-pipeline-spark: bin/spark databases ## Spark reads and alters the Iceberg tables of random histories: SEED=1. Needs Maven, Java 17 and Python
+test-pipeline-spark: bin/spark databases ## Spark reads and alters the Iceberg tables of random histories: SEED=1. Needs Maven, Java 25 and Python
 	$(HISTORIES) -history.sources=postgres -history.sinks=spark -history.behaviors='$(or $(BEHAVIORS),evolve lenient)'
 
 test-transforms: databases ## shards of PostgreSQL pass a transform into one topic, across restores
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 go test ./connectors/pipeline -run '^TestShardsIntoKafka$$' -count=1 -timeout=10m
 
 CONNECTOR_SUITES += pipeline-sinks
-test-pipeline-sinks: databases bin/mysql bin/opensearch bin/chdb ## a pipeline's sinks jdbc, clickhouse and elasticsearch under random changes and kills: SEEDS=2. Needs Maven, Java 17, Python and micromamba
+test-pipeline-sinks: databases bin/mysql bin/opensearch bin/chdb ## a pipeline's sinks jdbc, clickhouse and elasticsearch under random changes and kills: SEEDS=2. Needs Maven, Java 25, Python and micromamba
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 WEIR_TEST_CHDB=$(CURDIR)/bin/chdb WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch \
 		go test -count=1 -p 1 -timeout=1h ./connectors/jdbc ./connectors/clickhouse ./connectors/elasticsearch -run '^TestTables' -journal.seeds=$(or $(SEEDS),2)
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 $(ON_MYSQL) go test -count=1 ./connectors/jdbc -run '^Test(Tables|Copies)InMySQL$$'
@@ -87,5 +87,5 @@ bin/debezium: bench/pipelines/pom.xml bench/pipelines/Changes.java
 bin/pipeline-peers: bench/pipelines/requirements.txt
 	python3 -m venv $@ && $@/bin/pip install -q -r $< && touch $@
 
-bench-pipelines: build bin/debezium bin/pipeline-peers databases ## PostgreSQL into Iceberg, beside DuckDB, dlt and Debezium: BENCHARGS="--scenes snapshots --rows 500000". Needs Maven and Java 17
+bench-pipelines: build bin/debezium bin/pipeline-peers databases ## PostgreSQL into Iceberg, beside DuckDB, dlt and Debezium: BENCHARGS="--scenes snapshots --rows 500000". Needs Maven and Java 25
 	bin/pipeline-peers/bin/python bench/pipelines/run.py $(BENCHARGS)

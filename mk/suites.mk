@@ -95,7 +95,7 @@ test-multi-join: build ## multi-way joins at parallelism 4 on two nodes under ki
 test-overload: build ## a job on three nodes beside 50 busy processes, for five minutes; it must not restart
 	go test ./chaos -run '^TestOverload$$' -count=1 -v -overload.node=$(CURDIR)/bin/node
 
-chaos-jars: build bin/jars/flink1/sdk bin/jars/flink1/test.jar ## a Flink job jar on a cluster under FAULTS=30 faults. Needs Maven and Java 17
+chaos-jars: build bin/jars/flink1/sdk bin/jars/flink1/test.jar ## a Flink job jar on a cluster under FAULTS=30 faults. Needs Maven and Java 25
 	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink1/sdk go run ./chaos/cmd -node bin/node -jar bin/jars/flink1/test.jar \
 		$(CHAOSARGS) -nodes 3 -faults $(or $(FAULTS),30) -duration 5m -round 30s
 
@@ -193,33 +193,33 @@ test-python: build ## the Python package, installed from its wheel: ruff, mypy a
 	cd python && ../bin/pytest/bin/ruff check . && ../bin/pytest/bin/ruff format --check . && ../bin/pytest/bin/mypy
 	cd python && WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs $(PYTESTS)
 
-test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Java 17 and micromamba
+test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Java 25 and micromamba
 	$(INSTALL_PYFLINK)
 	WEIR_TEST_PYFLINK=$(CURDIR)/bin/pyflink/bin/python $(MAKE) test-python
 
 test-python-connectors: build bin/kafka ## Python streams against Apache Kafka (Maven, Java 17) and an installed PostgreSQL
 	WEIR_EXECUTABLE=$(CURDIR)/bin/node WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 ./python
 
-test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the JDBC examples. Needs Maven, Java 17 and Python; PYFLINK=python also checks the answers on Flink
+test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the JDBC examples. Needs Maven, Java 25 and Python; PYFLINK=python also checks the answers on Flink
 	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile pytest
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
-test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka databases $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
+test-jars: build jars-lint jars-unit bin/jars/connectors bin/kafka databases $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 25
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 -timeout 2h -v ./jars
 
-test-jar: build bin/kafka $(SAMPLE_JAR) ## one job jar from Kafka to Kafka, taken over from Flink and then killed. Needs Linux, Maven and Java 17
+test-jar: build bin/kafka $(SAMPLE_JAR) ## one job jar from Kafka to Kafka, taken over from Flink and then killed. Needs Linux, Maven and Java 25
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka $(GOTEST) -- -count=1 -run '^TestKafkaWithKills$$/flink2' ./jars
 
-test-jar-frameworks: build databases bin/jars/flink1/sdk bin/jars/flink1/frameworks.jar ## job jars with Beam's runner and with Flink CDC, under kills. Needs Linux, Maven and Java 17
+test-jar-frameworks: build databases bin/jars/flink1/sdk bin/jars/flink1/frameworks.jar ## job jars with Beam's runner and with Flink CDC, under kills. Needs Linux, Maven and Java 25
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_DATABASES=1 go test -count=1 -timeout 20m -v -run '^TestFramework' ./jars
 
 GENERATED = WEIR_TEST_JARS=$(CURDIR)/bin go test -count=1 -timeout 1h -v ./jars -generated.programs 72
 
-test-jar-programs: build $(SDKS:=/sdk) $(SDKS:=/test.jar) ## 1,008 random programs go from Flink to Weir and back: FIRST=21 is the first of 14 jobs. Needs Linux, Maven and Java 17
+test-jar-programs: build $(SDKS:=/sdk) $(SDKS:=/test.jar) ## 1,008 random programs go from Flink to Weir and back: FIRST=21 is the first of 14 jobs. Needs Linux, Maven and Java 25
 	$(GENERATED) -run TestGenerated/flink1 -generated.first $(or $(FIRST),21)
 	$(GENERATED) -run TestGenerated/flink2 -generated.first $$(($(or $(FIRST),21) + 7))
 
-test-jar-takeover: build bin/kafka bin/jars/flink1/sdk bin/jars/flink1/lake.jar ## a job jar from Kafka to Iceberg, taken over from Flink with a backlog, rescaled and killed. Needs Linux, Maven and Java 17
+test-jar-takeover: build bin/kafka bin/jars/flink1/sdk bin/jars/flink1/lake.jar ## a job jar from Kafka to Iceberg, taken over from Flink with a backlog, rescaled and killed. Needs Linux, Maven and Java 25
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 20m -v -run '^TestTakeOver' ./jars
 
 test-connectors: $(addprefix test-,$(or $(ONLY),$(CONNECTOR_SUITES))) ## all connectors against their servers, or ONLY=redis. Needs what their own suites need
@@ -228,7 +228,7 @@ test-formats: ## pyarrow and fastavro read Parquet and Avro files of Weir. Needs
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./connectors/files ./sql/table -run ReadByOthers
 
-test-services: bin/registry bin/opensearch ## connectors against OpenSearch, and Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven and Java 17
+test-services: bin/registry bin/opensearch ## connectors against OpenSearch, and Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven and Java 25
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'confluent-kafka[avro]'
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python WEIR_TEST_REGISTRY_JARS=$(CURDIR)/bin/registry go test -count=1 ./connectors/format/avro -run Real
 	WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch go test -count=1 -p 1 ./connectors/elasticsearch/... -run Real
@@ -238,10 +238,10 @@ test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs 
 	WEIR_TEST_DATABASES=1 WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld go test -count=1 ./connectors/database/... -run 'Binlog|EveryType|RepeatedHour|Upserts'
 	WEIR_TEST_DATABASES=1 $(ON_MYSQL) go test -count=1 ./connectors/database ./node -run 'Collations|WithoutAKey'
 
-test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 17 and micromamba
+test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 25 and micromamba
 	WEIR_TEST_SQL_TOOLS=$(CURDIR)/bin go test -count=1 -v ./node/sqlengine -run FlinkTools
 
-test-pgclients: bin/pgclients databases ## psql, drivers, ORMs, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs Python, Node.js, Maven and Java 17
+test-pgclients: bin/pgclients databases ## psql, drivers, ORMs, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs Python, Node.js, Maven and Java 25
 	WEIR_TEST_DATABASES=1 WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
 
 test-superset: ## Superset draws a chart over time of a materialized table. Needs micromamba
@@ -249,7 +249,7 @@ test-superset: ## Superset draws a chart over time of a materialized table. Need
 	WEIR_TEST_SUPERSET=$(CURDIR)/bin/superset/bin/python go test -count=1 -v ./node -run '^TestPostgresSuperset'
 
 test-yarn: $(SAMPLE_JAR)
-test-yarn: bin/hadoop kerberos ## weir yarn on Hadoop's mini cluster, with and without Kerberos. Needs Linux, Maven and Java 17
+test-yarn: bin/hadoop kerberos ## weir yarn on Hadoop's mini cluster, with and without Kerberos. Needs Linux, Maven and Java 25
 	WEIR_TEST_KERBEROS=1 WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< WEIR_TEST_JARS=$(CURDIR)/bin \
 		go test -count=1 -p 1 -timeout 40m ./node/yarn ./cmd/weir -run 'YARN|Metadata'
 
@@ -258,7 +258,7 @@ test-standalone: ## weir cluster with OpenSSH's server on the loopback. Needs Li
 	test $$(id -u) != 0 || mkdir -p /run/sshd
 	WEIR_TEST_SSHD=/usr/sbin/sshd go test -count=1 ./cmd/weir -run Standalone
 
-test-jmx: bin/jmx ## Java's JMX client reads a node's metrics. Needs Maven and Java 17
+test-jmx: bin/jmx ## Java's JMX client reads a node's metrics. Needs Maven and Java 25
 	WEIR_TEST_JMX_JARS=$(CURDIR)/$< go test -count=1 ./cmd/weir -run JMX
 
 test-watch: $(if $(filter page,$(ONLY)),,$(SAMPLE_JAR))
@@ -274,7 +274,7 @@ test-vault: bin/vault ## references to secrets and encryption at rest against Ha
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./internal/secretref ./security/encryption
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./node -run 'Reference|Vault|PlantedValue'
 
-test-security: test-vault bin/ranger bin/kafka ## test-vault, logins with MIT Kerberos and an OpenID Connect provider, policies against Ranger's library, and chaos with everything on. Needs Node.js, Maven and Java 17
+test-security: test-vault bin/ranger bin/kafka ## test-vault, logins with MIT Kerberos and an OpenID Connect provider, policies against Ranger's library, and chaos with everything on. Needs Node.js, Maven and Java 25
 	@which chromium krb5kdc kadmin.local kinit curl >/dev/null || $(call install,chromium curl krb5-kdc krb5-admin-server krb5-user)
 	WEIR_TEST_RANGER_JARS=$(CURDIR)/bin/ranger go test -count=1 ./security/...
 	WEIR_TEST_KERBEROS=1 WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 ./connectors/kafka -run TestKerberos
@@ -286,5 +286,5 @@ test-operator: ## the quick tests of the Kubernetes operator, which is a module 
 	cd kubernetes && go test ./...
 
 test-kubernetes: $(SAMPLE_JAR)
-test-kubernetes: kubernetes-binaries ## the operator on a real control plane with a stand-in kubelet: ONLY=Ledger. Needs Linux, Python, micromamba, Maven and Java 17
+test-kubernetes: kubernetes-binaries ## the operator on a real control plane with a stand-in kubelet: ONLY=Ledger. Needs Linux, Python, micromamba, Maven and Java 25
 	cd kubernetes && WEIR_TEST_KUBERNETES=$(CURDIR)/bin go test -count=1 -timeout 30m -parallel 3 -v ./e2e -run '$(ONLY)'

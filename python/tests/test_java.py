@@ -12,7 +12,7 @@ import zipfile
 
 import pytest
 
-pytestmark = pytest.mark.skipif("WEIR_TEST_JAVA" not in os.environ, reason="make test-java runs these, with Maven and Java 17")
+pytestmark = pytest.mark.skipif("WEIR_TEST_JAVA" not in os.environ, reason="make test-java runs these, with Maven and Java")
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDER = pathlib.Path(__file__).parent / "java"
@@ -147,7 +147,7 @@ def test_without_java_only_its_functions_fail(weir, jar, monkeypatch):
     monkeypatch.delenv("JAVA_HOME", raising=False)
     monkeypatch.setenv("PATH", "/nowhere")
     done = sql(weir, jar, "test.Functions$Bad", "SELECT 6 * 7; SELECT f('print')")
-    assert done.returncode == 1 and "42" in done.stdout.split() and "install Java 11 or newer" in done.stderr, done.stderr
+    assert done.returncode == 1 and "42" in done.stdout.split() and "install Java 25" in done.stderr, done.stderr
 
 
 def last_row(done):

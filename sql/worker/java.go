@@ -33,7 +33,7 @@ func init() {
 func javaCommand(s *Stage) (*exec.Cmd, error) {
 	java, err := subprocess.FindJava(s.Settings)
 	if err != nil {
-		return nil, connectors.Permanent(fmt.Errorf("cannot start Java: %v; install Java 11 or newer where the statement and its job run, "+
+		return nil, connectors.Permanent(fmt.Errorf("cannot start Java: %v; install Java 25 where the statement and its job run, "+
 			"or set %s", err, subprocess.JavaHome))
 	}
 	jar := filepath.Join(s.Dir, "worker.jar")

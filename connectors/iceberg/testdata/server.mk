@@ -6,7 +6,7 @@ bin/iceberg: connectors/iceberg/testdata/server/pom.xml connectors/iceberg/testd
 	python3 -m venv $@/python && $@/python/bin/pip install -q duckdb==2.0.0 duckdb-extension-avro==2.0.0 duckdb-extension-iceberg==2.0.0 'pyiceberg[pyarrow]==0.12.0' \
 		'botocore>=1.40'
 	javac -proc:none -nowarn -cp '$@/*' -d $@ connectors/iceberg/testdata/server/Server.java && touch $@
-test-iceberg: bin/iceberg ## Iceberg against its REST catalog, its Java library and DuckDB. Needs Maven, Java 17 and Python
+test-iceberg: bin/iceberg ## Iceberg against its REST catalog, its Java library and DuckDB. Needs Maven, Java 25 and Python
 	WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg/...
 
 CONNECTOR_SUITES += iceberg-catalogs
@@ -20,6 +20,6 @@ bin/iceberg-catalogs: connectors/iceberg/testdata/hive/pom.xml | java17
 	python3 -m venv $@/python
 	$@/python/bin/pip install -q --no-compile 'pyiceberg[pyarrow,hive,glue,sql-postgres]==0.12.0' 'moto[glue]==5.2.7' flask flask-cors pymysql
 	touch $@
-test-iceberg-catalogs: bin/iceberg-catalogs bin/s3server databases ## Iceberg in Hive Metastore, Nessie, PostgreSQL, MariaDB and moto's fake of Glue. Needs Maven, micromamba, Java 17 and Python
+test-iceberg-catalogs: bin/iceberg-catalogs bin/s3server databases ## Iceberg in Hive Metastore, Nessie, PostgreSQL, MariaDB and moto's fake of Glue. Needs Maven, micromamba, Java 25 and Python
 	WEIR_TEST_ICEBERG_CATALOGS=$(CURDIR)/$< WEIR_TEST_DATABASES=1 WEIR_S3_SERVER=$(CURDIR)/bin/s3server \
 		go test -count=1 -p 1 ./connectors/iceberg/... -run RealCatalog
