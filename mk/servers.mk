@@ -89,8 +89,10 @@ kubernetes-binaries: build bin/kubernetes
 	$(BUILD) -o bin/kubernetes-program kubernetes/e2e/testdata/program/main.go
 	cd kubernetes && $(BUILD) -o ../bin/weir-operator ./cmd/weir-operator
 
+# dbt 1.11 does not start with Python 3.14.
 bin/pgclients: tools/testservers/pgclients/pom.xml tools/testservers/pgclients/requirements.txt tools/testservers/pgclients/Jdbc.java
+	rm -rf $@ && $(call older-python,$@,3.13)
 	$(MAVEN)
 	npm install --silent --prefix $@ pg@8.23.1
-	python3 -m venv $@ && $@/bin/pip install -q --no-compile -r $(word 2,$^)
+	$@/bin/pip install -q --no-compile -r $(word 2,$^)
 	javac -proc:none -nowarn -d $@ $(word 3,$^) && touch $@

@@ -241,7 +241,7 @@ test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs 
 test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 25 and micromamba
 	WEIR_TEST_SQL_TOOLS=$(CURDIR)/bin go test -count=1 -v ./node/sqlengine -run FlinkTools
 
-test-pgclients: bin/pgclients databases ## psql, drivers, ORMs, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs Python, Node.js, Maven and Java 25
+test-pgclients: bin/pgclients databases ## psql, drivers, ORMs, Polars, DuckDB, postgres_fdw and dbt against PostgreSQL's protocol. Needs micromamba, Node.js, Maven and Java 25
 	WEIR_TEST_DATABASES=1 WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
 
 test-superset: ## Superset draws a chart over time of a materialized table. Needs micromamba
