@@ -185,6 +185,20 @@ func TestMaterializedTablesInIcebergAndOnSchedule(t *testing.T) {
 	}
 }
 
+// Each refresh takes longer than the freshness, so the statement meets one.
+func TestDropWaitsForAScheduledRefresh(t *testing.T) {
+	s, warehouse := pgConnect(t, startPostgresNode(t, 2), ""), t.TempDir()
+	s.expect(`CREATE CATALOG lake WITH ('type' = 'iceberg', 'catalog-type' = 'hadoop', 'warehouse' = '`+warehouse+`');
+		CREATE DATABASE lake.db; CREATE TABLE slow (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '1', 'number-of-rows' = '4');
+		CREATE MATERIALIZED TABLE lake.db.copy FRESHNESS = INTERVAL '1' SECOND REFRESH_MODE = FULL AS TABLE slow`, "")
+	refreshes := func() bool { return strings.Contains(s.run("SHOW JOBS"), "RUNNING") }
+	wait.Until(t, "a refresh runs", refreshes)
+	s.await("DROP MATERIALIZED TABLE lake.db.copy", "")
+	if left, _ := filepath.Glob(warehouse + "/db/copy/*"); refreshes() || left != nil || strings.Contains(s.notices, "remain") {
+		t.Errorf("files: %q; jobs: %s; notices: %s", left, s.run("SHOW JOBS"), s.notices)
+	}
+}
+
 func TestMaterializedTableObeysPolicies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for checkpoints")

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/security"
@@ -53,6 +54,22 @@ func (a *Cluster) checkNotRefreshed(ctx context.Context, table string) error {
 	return err
 }
 
+// awaitLastRefresh waits until the schedule has cancelled the refresh of a dropped table. That job would write among the files that
+// are being deleted.
+func (a *Cluster) awaitLastRefresh(ctx context.Context, table string) error {
+	for {
+		err := a.checkNotRefreshed(ctx, table)
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-time.After(scheduleTick / 10):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
 // CleanUp implements leader.TableChanger.
 func (a *Cluster) CleanUp(ctx context.Context, p *leader.ChangePlan, done bool) (warnings []string) {
 	inputs, storage, err := a.leftovers(ctx, p, done)
@@ -68,6 +85,9 @@ func (a *Cluster) CleanUp(ctx context.Context, p *leader.ChangePlan, done bool) 
 	}
 	s.ReleaseSlots(ctx, inputs)
 	if storage != nil {
+		err = a.awaitLastRefresh(ctx, strings.Join(storage, "."))
+	}
+	if storage != nil && err == nil {
 		err = s.Catalog.DropStorage(storage)
 	}
 	if err != nil {
