@@ -83,16 +83,20 @@ func adjust() {
 		// What was allocated or freed during a collection looks alive once. It must not raise the limit, which would make more of it.
 		now := at(1) - b.used()
 		outside := min(now, b.outside.Swap(now))
-		limit = min(limit, limitFor(b.bytes(), outside, at(1), overhead)/limitStep*limitStep)
+		limit = min(limit, limitFor(b.bytes(), outside, at(1), overhead, limit)/limitStep*limitStep)
 	}
 	if limit != at(0) {
 		debug.SetMemoryLimit(limit)
 	}
 }
 
-// limitFor is the budget, or more where that leaves too little room for garbage. What is alive outside the budget may double, as it does without one.
-func limitFor(budget, outside, live, overhead int64) int64 {
-	return max(budget, overhead+live+max(outside-budget/8, budget/8, least))
+// limitFor returns the budget, or more if that leaves too little room for garbage. The live memory outside the budget may
+// double, as it does without a budget, but its garbage gets only half of the room below most. The heap keeps growing during
+// a collection, and large values would otherwise push it past the limit at which the system ends the process.
+func limitFor(budget, outside, live, overhead, most int64) int64 {
+	needed := overhead + live
+	garbage := min(outside-budget/8, (most-needed)/2)
+	return max(budget, needed+max(garbage, budget/8, least))
 }
 
 // Live is the bytes that were alive at the last collection. It is 0 in a process that has not called Set.
