@@ -22,7 +22,8 @@ type fakeCluster struct {
 	actors  []web.Actor
 	events  []web.Event
 	keys    web.Keyring
-	end     web.JobState // of a submitted job; "" for one that goes on
+	end     web.JobState  // of a submitted job; "" for one that goes on
+	traced  *web.SpanList // replaces the complete trace
 	server  *httptest.Server
 
 	mu   sync.Mutex // guards what follows
@@ -253,6 +254,9 @@ func (f *fakeCluster) Profile(context.Context, web.ProfileQuery) (web.Profile, e
 }
 
 func (f *fakeCluster) Traces(_ context.Context, q web.TraceQuery) (web.SpanList, error) {
+	if f.traced != nil {
+		return *f.traced, nil
+	}
 	const trace = "0123456789abcdef0123456789abcdef"
 	return web.SpanList{Found: trace, Spans: []web.Span{
 		{Trace: trace, ID: "0123456789abcdef", Name: "clicks", Start: 1000, End: 1010, In: "{}", Key: "7", State: []web.StateChange{{Name: "n", After: "1"}}, Children: 1, Job: q.Job},

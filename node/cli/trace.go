@@ -17,7 +17,7 @@ import (
 
 func init() { addClusterCommands(traceCommand) }
 
-// traceEvery is from one look to the next while a record is on its way.
+// traceEvery is the interval between requests for new spans.
 const traceEvery = 300 * time.Millisecond
 
 func traceCommand() *cobra.Command {
@@ -27,8 +27,9 @@ func traceCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "trace JOB", Short: "Follow one record through a job", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
 		Long: "Follow the next record through a job. For each operator it passes, print the input, the output, the state of\n" +
-			"its key and any wait. The trace ends when the result is visible to readers, when it has no result, or\n" +
-			"after --wait.\nWhile --key or --where search for a record, the sources format every record as text, which slows a busy job.",
+			"its key and any wait. The trace ends when the result is visible to readers, when it has no result,\n" +
+			"when the job ends, or after --wait.\n" +
+			"While --key or --where search for a record, the sources format every record as text, which slows a busy job.",
 	}
 	c.Flags().StringVar(&q.Key, "key", "", "trace the next record with this key at the job's first keyed operator")
 	c.Flags().StringVar(&q.Where, "where", "", `trace the next record that matches a condition, such as "bid.price > 100 and city = Oslo"`)
@@ -46,13 +47,13 @@ func traceCommand() *cobra.Command {
 		q.Job, q.Request = j.ID, client.NewKey()
 		err = way.follow(ctx, q)
 		if s.flags.json && len(way.all) > 0 {
-			return s.print(web.SpanList{Found: way.trace, Spans: way.all, Complete: way.complete}, nil)
+			return cmp.Or(s.print(web.SpanList{Found: way.trace, Spans: way.all, Complete: way.complete}, nil), err)
 		}
 		return err
 	})
 }
 
-// traceWay is what was seen of a record's way.
+// traceWay holds the spans that have arrived for one record.
 type traceWay struct {
 	s        *session
 	trace    string
@@ -62,7 +63,9 @@ type traceWay struct {
 	begun    int64           // of the first, in microseconds
 }
 
+// follow waits for a matching record, and then prints its spans until the trace is complete, the job has ended, or ctx is done.
 func (w *traceWay) follow(ctx context.Context, q web.TraceQuery) error {
+	var job web.Job // read before the spans, so that those of an ended job are final
 	for {
 		list, err := w.s.Traces(ctx, q)
 		switch {
@@ -81,12 +84,26 @@ func (w *traceWay) follow(ctx context.Context, q web.TraceQuery) error {
 			}
 		case list.Found != "":
 			w.trace, q = list.Found, web.TraceQuery{Job: q.Job, Trace: list.Found}
+			continue
+		}
+		if job.State.Terminal() {
+			return w.interrupted(job)
 		}
 		select {
 		case <-time.After(traceEvery):
 		case <-ctx.Done():
 		}
+		job, _ = w.s.Job(ctx, q.Job) // the next request for spans reports a cluster that does not answer
 	}
+}
+
+// interrupted returns the error for a job that has ended before the trace was complete.
+func (w *traceWay) interrupted(j web.Job) error {
+	what := "its sources emitted a matching record"
+	if w.trace != "" {
+		what = "the trace was complete"
+	}
+	return fmt.Errorf("job %s ended as %s before %s: %s", j.ID, j.State, what, cmp.Or(j.Reason, "trace it while it runs"))
 }
 
 // unfinished says where a record is whose trace is not complete.
