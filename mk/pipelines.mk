@@ -46,7 +46,7 @@ HISTORIES = $(SOURCE_TESTS) WEIR_TEST_MYSQL=$(CURDIR)/bin/mysql WEIR_TEST_KAFKA_
 	-history.rounds=$(or $(ROUNDS),3) -history.duration=$(or $(DURATION),0) -history.rate=$(or $(RATE),5)
 
 # ONLY, SINKS and BEHAVIORS are lists with spaces. A history has ROUNDS rounds of 40 steps, and further ones until DURATION has passed.
-test-pipeline-histories: bin/iceberg databases bin/postgresql bin/mysql bin/mongodb bin/kafka bin/chdb bin/opensearch ## random histories through killed pipelines, for each source, sink and schema behavior: ONLY=mysql SINKS=kafka BEHAVIORS=lenient SEED=1 ROUNDS=3 DURATION=0 RATE=5
+test-pipeline-histories: bin/iceberg databases bin/postgresql bin/mysql bin/mongodb bin/kafka bin/chdb bin/opensearch ## random histories through killed pipelines, for each source, sink and schema behavior: ONLY=mysql SINKS=kafka BEHAVIORS=lenient SEED=1 ROUNDS=3 DURATION=0 RATE=5. Needs Maven, Java 25, Python and micromamba
 	$(HISTORIES) -history.sources='$(or $(ONLY),postgres postgres18 mariadb mysql mongodb)' \
 		-history.sinks='$(or $(SINKS),iceberg kafka jdbc-postgres jdbc-mariadb clickhouse elasticsearch)' \
 		-history.behaviors='$(or $(BEHAVIORS),evolve try_evolve lenient ignore exception)'
@@ -70,7 +70,7 @@ test-pipeline-sinks: databases bin/mysql bin/opensearch bin/chdb ## a pipeline's
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_DATABASES=1 WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch \
 		go test -count=1 -timeout=20m ./cmd/weir -run '^TestTablesAreVerified'
 
-test-pipelines-iceberg: bin/iceberg ## the Iceberg sinks of pipelines and SQL against its REST catalog, its Java library, PyIceberg and DuckDB; 1,000 tables
+test-pipelines-iceberg: bin/iceberg ## the Iceberg sinks of pipelines and SQL against its REST catalog, its Java library, PyIceberg and DuckDB; 1,000 tables. Needs Maven, Java 25 and Python
 	WEIR_TEST_PIPELINES=1 WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg -run 'InRESTCatalog|ThousandTables'
 
 test-snapshots: databases ## parallel snapshots of PostgreSQL and MariaDB under restores, and copying a table again

@@ -5,8 +5,9 @@ MAVEN = mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -Dou
 NPM   = mkdir -p $@ && cp $< $@ && cd $@ && npm install --ignore-scripts --no-audit --no-fund && touch .
 CONDA = micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge
 
-# $(call install,PACKAGES) installs Debian's packages.
-install = { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(1); }
+# $(call install,PACKAGES) installs Debian's packages. .ci/suites reports a suite as not runnable if its log has this message.
+install = { command -v apt-get >/dev/null && test $$(id -u) = 0 || \
+	{ echo "not runnable: it needs $(1), which only root on Debian can install"; exit 1; }; apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(1); }
 
 # $(call older-python,FOLDER,VERSION) makes an environment for a program that does not run on the Python of .python-version.
 older-python = { test -x $(1)/bin/pip || micromamba create -q -y -p $(CURDIR)/$(1) -c conda-forge python=$(2) pip; }

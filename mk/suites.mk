@@ -38,7 +38,7 @@ test-slow: ## the tests of test-all that CI leaves out, because they take the mo
 test-sql: ## every query of sql/suite in every configuration, or those of some files: ONLY=joins
 	go test ./node/sqlsuite -count=1 -timeout 60m -suite.all -run 'TestSuite$(if $(ONLY),/$(ONLY))'
 
-test-dialect: ## PostgreSQL's dialect against a real PostgreSQL, on generated queries: ARGS='-dialect.seed 2'
+test-dialect: databases ## PostgreSQL's dialect against a real PostgreSQL, on generated queries: ARGS='-dialect.seed 2'
 	WEIR_TEST_DATABASES=1 go test ./node/internal/pgwire -count=1 -v -run TestDialectAgainstPostgres -dialect.queries 5000 $(ARGS)
 
 # These need neither SQL nor a connector. The race detector would have to compile those again, which takes longer than the tests.
@@ -182,7 +182,7 @@ test-platforms: ## builds the release for all four platforms, and runs linux/arm
 test-workflows: ## checks .github/workflows with actionlint
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
-test-docs-site: docs-site ## the site in chromium: links, anchors, search, light and dark. Screenshots go to out/site-shots. Needs Node.js
+test-docs-site: docs-site ## the site in chromium: links, anchors, search, light and dark. Screenshots go to out/site-shots. Needs Python and Node.js
 	@which chromium >/dev/null || $(call install,chromium)
 	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec site.test.js
 
@@ -193,11 +193,11 @@ test-python: build ## the Python package, installed from its wheel: ruff, mypy a
 	cd python && ../bin/pytest/bin/ruff check . && ../bin/pytest/bin/ruff format --check . && ../bin/pytest/bin/mypy
 	cd python && WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs $(PYTESTS)
 
-test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Java 25 and micromamba
+test-pyflink: ## test-python, and its programs on the real PyFlink, which is installed in bin/pyflink. Needs Python, Java 25 and micromamba
 	$(INSTALL_PYFLINK)
 	WEIR_TEST_PYFLINK=$(CURDIR)/bin/pyflink/bin/python $(MAKE) test-python
 
-test-python-connectors: build bin/kafka ## Python streams against Apache Kafka (Maven, Java 17) and an installed PostgreSQL
+test-python-connectors: build bin/kafka databases ## Python streams against Apache Kafka and PostgreSQL. Needs the same as test-all
 	WEIR_EXECUTABLE=$(CURDIR)/bin/node WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 ./python
 
 test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the JDBC examples. Needs Maven, Java 25 and Python; PYFLINK=python also checks the answers on Flink
@@ -228,14 +228,13 @@ test-formats: ## pyarrow and fastavro read Parquet and Avro files of Weir. Needs
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./connectors/files ./sql/table -run ReadByOthers
 
-test-services: bin/registry bin/opensearch ## connectors against OpenSearch, and Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven and Java 25
+test-services: bin/registry bin/opensearch ## connectors against OpenSearch, and Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven, Java 25 and Python
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'confluent-kafka[avro]'
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python WEIR_TEST_REGISTRY_JARS=$(CURDIR)/bin/registry go test -count=1 ./connectors/format/avro -run Real
 	WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch go test -count=1 -p 1 ./connectors/elasticsearch/... -run Real
 
-test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs micromamba
-	test -x bin/mysql/bin/mysqld || micromamba create -y -q -p $(CURDIR)/bin/mysql -c conda-forge mysql-server=8.4
-	WEIR_TEST_DATABASES=1 WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld go test -count=1 ./connectors/database/... -run 'Binlog|EveryType|RepeatedHour|Upserts'
+test-mysql: bin/mysql databases ## change data capture against MySQL 8.4 in place of MariaDB. Needs micromamba
+	WEIR_TEST_DATABASES=1 $(ON_MYSQL) go test -count=1 ./connectors/database/... -run 'Binlog|EveryType|RepeatedHour|Upserts'
 	WEIR_TEST_DATABASES=1 $(ON_MYSQL) go test -count=1 ./connectors/database ./node -run 'Collations|WithoutAKey'
 
 test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 25 and micromamba
@@ -274,13 +273,13 @@ test-vault: bin/vault ## references to secrets and encryption at rest against Ha
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./internal/secretref ./security/encryption
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./node -run 'Reference|Vault|PlantedValue'
 
-test-security: test-vault bin/ranger bin/kafka ## test-vault, logins with MIT Kerberos and an OpenID Connect provider, policies against Ranger's library, and chaos with everything on. Needs Node.js, Maven and Java 25
+test-security: build test-vault bin/ranger bin/kafka ## test-vault, logins with MIT Kerberos and an OpenID Connect provider, policies against Ranger's library, and chaos with everything on. Needs Node.js, micromamba, Maven and Java 25
 	@which chromium krb5kdc kadmin.local kinit curl >/dev/null || $(call install,chromium curl krb5-kdc krb5-admin-server krb5-user)
 	WEIR_TEST_RANGER_JARS=$(CURDIR)/bin/ranger go test -count=1 ./security/...
 	WEIR_TEST_KERBEROS=1 WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 ./connectors/kafka -run TestKerberos
 	$(BUILD) -o bin/e2e-node ./cmd/e2e-node
 	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec security.test.js
-	$(MAKE) build && go run ./chaos/cmd -node bin/node -secure -faults 60 -duration 2m -round 30s
+	go run ./chaos/cmd -node bin/node -secure -faults 60 -duration 2m -round 30s
 
 test-operator: ## the quick tests of the Kubernetes operator, which is a module of its own
 	cd kubernetes && go test ./...
