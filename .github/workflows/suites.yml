@@ -49,6 +49,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: |
           apt-get update -q && apt-get install -y --no-install-recommends maven
+          (cd /opt && mvn -q -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt)
+          echo /opt/apache-maven-3.10.3/bin >>"$GITHUB_PATH"
           micromamba create -q -y -p /opt/python -c conda-forge "python=$(cat .python-version)" pip && echo /opt/python/bin >>"$GITHUB_PATH"
           git config --global --add safe.directory "$PWD"
       - run: .ci/suites "$SUITE"

@@ -28,6 +28,11 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version-file: .python-version
+      - name: Install Maven 3.10
+        working-directory: ${{ runner.temp }}
+        run: |
+          mvn -q -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory="$PWD"
+          echo "$PWD/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
       - name: Install the databases and Java 17
         run: mkdir bin && sudo make databases java17
       - run: .ci/run

@@ -16,7 +16,7 @@ func main() {
 	}
 	keys := flag.Int64("keys", 2_000_000, "keys in the state; 0 skips the pause")
 	rate := flag.Int64("rate", 10_000, "events a second during the rescale; Flink must be able to catch up")
-	flink := flag.Bool("flink", true, "measure Apache Flink too; needs Java 17 and Maven")
+	flink := flag.Bool("flink", true, "measure Apache Flink too; needs Java 25 and Maven")
 	tenfold := flag.String("tenfold", "heap", "backends that also run with ten times the keys; pebble takes minutes to load them")
 	step := flag.Bool("step", true, "run the autoscaler through a fourfold step in the load")
 	chart := flag.String("chart", "", "file for the chart of that run, such as docs/pictures/autoscaler.svg")
