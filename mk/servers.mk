@@ -9,6 +9,9 @@ CONDA = micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge
 install = { command -v apt-get >/dev/null && test $$(id -u) = 0 || \
 	{ echo "not runnable: it needs $(1), which only root on Debian can install"; exit 1; }; apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(1); }
 
+# pyenv reads .python-version only below this folder. Tests run clients in temporary folders, and their nodes need the same Python.
+export PYENV_VERSION ?= $(firstword $(shell cat .python-version))
+
 # $(call older-python,FOLDER,VERSION) makes an environment for a program that does not run on the Python of .python-version.
 older-python = { test -x $(1)/bin/pip || micromamba create -q -y -p $(CURDIR)/$(1) -c conda-forge python=$(2) pip; }
 
