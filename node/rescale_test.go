@@ -235,13 +235,14 @@ func TestRescaleOperatorsOfProgram(t *testing.T) {
 	n.await("there are two slots", func() bool { _, total, _ := n.p.Engine.Env.Jobs.Slots(); return total == 2 })
 	n.command(0, "is rescaled", "rescale", id, "--operator", "count=2")
 	n.runsAs(id, "made → seen×1, work×1, count×2, out×1")
-	actors, err := n.Actors(n.ctx)
-	if err != nil || !slices.ContainsFunc(actors, func(a web.Actor) bool {
-		d, _ := n.Actor(n.ctx, a.PID)
-		return strings.Contains(fmt.Sprint(d), "loaded ahead")
-	}) {
-		t.Errorf("no subtask was loaded ahead: %v; log:\n%s", err, n.log)
-	}
+	// A worker process that is slow to answer is left out of a listing.
+	n.await("a subtask was loaded ahead", func() bool {
+		actors, err := n.Actors(n.ctx)
+		return err == nil && slices.ContainsFunc(actors, func(a web.Actor) bool {
+			d, _ := n.Actor(n.ctx, a.PID)
+			return strings.Contains(fmt.Sprint(d), "loaded ahead")
+		})
+	})
 	n.checkTallies(id, out)
 }
 
