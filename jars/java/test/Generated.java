@@ -155,6 +155,7 @@ public class Generated {
         if (!ending.equals("finish")) {
             env.enableCheckpointing(1000).getCheckpointConfig().setMinPauseBetweenCheckpoints(1000);
         }
+        Files.createDirectories(Path.of(dir)); // the source may pause before any sink has started
         File paused = new File(dir, "at" + args[4]);
         DataStream<Long> events = env.addSource(new Events(paused, Long.parseLong(args[4]))).uid("events");
         for (long first = Long.parseLong(args[1]), seed = first; seed < first + Long.parseLong(args[2]); seed++) {
