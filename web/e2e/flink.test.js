@@ -25,6 +25,7 @@ test("Flink's dashboard", async (t) => {
   await page.route((url) => fs.existsSync(fileOf(url)), (r) => r.fulfill({ path: fileOf(new URL(r.request().url())) }))
   page.on('response', (r) => r.status() >= 400 && cluster.errors.push(`${r.status()} ${r.url()}`))
   const visit = (at, text, more) => t.test(at, async () => {
+    await page.goto('about:blank') // otherwise only the fragment changes, and the text and the timers of the last page are still there
     await page.goto(`${cluster.url}/#/${at}`)
     await page.locator('body').filter({ hasText: text }).waitFor()
     await more?.()
