@@ -195,8 +195,8 @@ type list struct {
 }
 type tree struct{ Kids []tree }
 
-// Each type doubles the one before it. They must not be comparable: the compiler would generate a function that compares every one of
-// their fields, and need gigabytes for it.
+// Each type doubles the previous type. They must not be comparable: the compiler would generate a function that compares all their
+// fields, and need gigabytes for it.
 type (
 	d0  struct{ A, B []byte }
 	d1  struct{ A, B d0 }
