@@ -194,9 +194,10 @@ func createProject(dir, module string, from weirOrigin, log io.Writer) (err erro
 	}
 	fmt.Fprintf(log, "Resolving the dependencies of Weir %s\n", from.version)
 	tidy := exec.Command("go", "mod", "tidy")
-	tidy.Dir = dir
-	if out, err := tidy.CombinedOutput(); err != nil {
-		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+	var out strings.Builder
+	tidy.Dir, tidy.Stderr = dir, io.MultiWriter(log, &out) // go prints each module that it downloads
+	if err := tidy.Run(); err != nil {
+		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 		return fmt.Errorf("cannot download Weir %s: name a clone of it with --source DIR\ngo mod tidy: %w\n%s", from.version, err, lines[len(lines)-1])
 	}
 	return nil
@@ -218,7 +219,9 @@ func projectFiles(module string, from weirOrigin) (map[string][]byte, error) {
 		}
 	}
 	if from.version != "" {
-		files["go.mod"] = fmt.Appendf(nil, "module %s\n\nrequire %s %s\n", module, weirModule, from.version)
+		// Without a go directive, go mod tidy does not prune the module graph, and downloads the go.mod files of thousands of unused
+		// versions. It raises the directive to the one of Weir.
+		files["go.mod"] = fmt.Appendf(nil, "module %s\n\ngo 1.21\n\nrequire %s %s\n", module, weirModule, from.version)
 		return files, nil
 	}
 	own, err := os.ReadFile(filepath.Join(from.dir, "go.mod"))

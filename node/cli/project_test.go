@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"archive/zip"
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 // The go command finds every import of a new project and of its test, without changing go.mod or go.sum.
@@ -56,6 +59,60 @@ func TestNewProjectWithoutDownload(t *testing.T) {
 	err := createProject(dir, "orders", weirOrigin{version: "v0.99.0"}, new(strings.Builder))
 	if _, gone := os.Stat(dir); err == nil || !strings.Contains(err.Error(), "--source DIR") || gone == nil {
 		t.Errorf("%v; the directory: %v", err, gone)
+	}
+}
+
+// The module proxy has a fake Weir, and lacks a version that only the unpruned module graph includes.
+func TestNewProjectDownloadsOnlyWhatItUses(t *testing.T) {
+	const weirMod = "module " + weirModule + "\ngo 1.27.0\nrequire example.com/unused v1.0.0\n"
+	packages, err := exec.Command("go", "list", "-f", `{{join .Imports " "}} {{join .TestImports " "}}`, "./starter").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	source := map[string]string{"/go.mod": weirMod}
+	for path := range strings.FieldsSeq(string(packages)) {
+		if folder, ok := strings.CutPrefix(path, weirModule); ok {
+			source[folder+"/fake.go"] = "package fake\n"
+		}
+	}
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	for name, text := range source {
+		f, err := w.Create(weirModule + "@v0.99.0" + name)
+		if err == nil {
+			_, err = f.Write([]byte(text))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	proxy := t.TempDir()
+	if err := os.CopyFS(proxy, fstest.MapFS{
+		weirModule + "/@v/v0.99.0.mod":     {Data: []byte(weirMod)},
+		weirModule + "/@v/v0.99.0.zip":     {Data: archive.Bytes()},
+		"example.com/unused/@v/v1.0.0.mod": {Data: []byte("module example.com/unused\ngo 1.21\nrequire example.com/missing v1.0.0\n")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range map[string]string{
+		"GOPROXY": "file://" + proxy, "GONOPROXY": "none", "GOSUMDB": "off", "GOMODCACHE": t.TempDir(), "GOFLAGS": "-modcacherw",
+	} {
+		t.Setenv(name, value)
+	}
+
+	dir := filepath.Join(t.TempDir(), "orders")
+	var log strings.Builder
+	if err := createProject(dir, "orders", weirOrigin{version: "v0.99.0"}, &log); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(log.String(), "downloading "+weirModule) {
+		t.Errorf("no progress in %q", &log)
+	}
+	if mod, err := os.ReadFile(filepath.Join(dir, "go.mod")); !strings.Contains(string(mod), "\ngo 1.27.0\n") {
+		t.Errorf("the project does not have the Go version of Weir: %v\n%s", err, mod)
 	}
 }
 
