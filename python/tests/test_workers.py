@@ -228,16 +228,16 @@ def job_of(weir, cluster, job):
 def test_a_killed_worker_is_restarted_and_results_stay_exactly_once(weir, cluster, tmp_path):
     done = run(weir, COUNTS % (2, 200, 2000), *cluster)
     assert done.returncode == 0, done.stderr
-    job, killed = done.stdout.strip(), set()
+    job, earlier = done.stdout.strip(), set()
     for _ in range(2):
         before = len(lines(tmp_path / "out"))
         eventually(lambda before=before: len(lines(tmp_path / "out")) > before)
-        pid = eventually(lambda: {int(file.stem) for file in tmp_path.glob("*.pid") if alive(file.stem)} - killed).pop()
-        if not killed:
+        workers = eventually(lambda: {int(file.stem) for file in tmp_path.glob("*.pid")} - earlier)
+        if not earlier:
             tree = weir.call("actors", *cluster).stdout
             assert tree.count("function python-1") == 4, tree
-        os.kill(pid, signal.SIGKILL)
-        killed.add(pid)
+        os.kill(min(workers), signal.SIGKILL)
+        earlier.update(workers)  # the restart ends the other worker too, so the next kill must not choose it
     assert eventually(lambda: {job_of(weir, cluster, job)["state"]} & {"FINISHED", "FAILED"}) == {"FINISHED"}
     assert sorted(lines(tmp_path / "out")) == counted(2000) and len(list(tmp_path.glob("*.pid"))) > 2
 
