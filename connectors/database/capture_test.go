@@ -3,6 +3,7 @@ package database_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"flag"
 	"fmt"
 	"maps"
@@ -11,6 +12,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/internal/cdcreport"
@@ -39,18 +43,38 @@ func TestCapture(t *testing.T) {
 	runCases(t, postgres(t), cases)
 }
 
-// session opens another connection to the case's database.
+// session opens another connection to the case's database. A transaction may span several of its statements.
 func (c *changeCase) session() *server {
-	driver, dsn := "pgx", c.config.URL
+	var db *sql.DB
 	if c.isMySQL() {
-		driver, dsn = "mysql", "root@tcp("+c.Address+")/"+c.name+"?multiStatements=true"
+		var err error
+		db, err = sql.Open("mysql", "root@tcp("+c.Address+")/"+c.name+"?multiStatements=true")
+		st.Must(c.t, err)
+	} else {
+		config, err := pgx.ParseConfig(c.config.URL)
+		st.Must(c.t, err)
+		db = sql.OpenDB(sessionConnector{stdlib.GetConnector(*config)})
 	}
-	db, err := sql.Open(driver, dsn)
-	st.Must(c.t, err)
 	db.SetMaxOpenConns(1)
 	c.t.Cleanup(func() { _ = db.Close() })
 	return &server{t: c.t, db: db}
 }
+
+// sessionConnector opens connections that the pool keeps within a transaction. With those of pgx, the pool would replace the connection
+// before the next statement, and so turn a COMMIT into a rollback.
+type sessionConnector struct{ driver.Connector }
+
+func (s sessionConnector) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := s.Connector.Connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return sessionConn{conn.(*stdlib.Conn)}, nil
+}
+
+type sessionConn struct{ *stdlib.Conn }
+
+func (sessionConn) ResetSession(context.Context) error { return nil }
 
 var captureCases = map[string]func(c *changeCase){
 	"schema_changes_in_order": func(c *changeCase) {

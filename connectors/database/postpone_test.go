@@ -36,13 +36,7 @@ func (c *changeCase) postponed(log bool, changes string) (m *mirror, migration f
 	}).started()
 	m.stop()
 	c.exec(changes)
-	conn, err := c.session().db.Conn(c.t.Context()) // the pool would replace a connection that is within a transaction
-	st.Must(c.t, err)
-	c.t.Cleanup(func() { conn.Close() })
-	migration = func(statements string) {
-		_, err := conn.ExecContext(c.t.Context(), statements)
-		st.Must(c.t, err)
-	}
+	migration = c.session().exec
 	migration("BEGIN; LOCK TABLE u")
 	m.restore()
 	c.exec("INSERT INTO t VALUES (2, 2, 'b')")
