@@ -191,6 +191,20 @@ var postgresLogCases = map[string]func(c *changeCase){
 		}, "read p 22", "read p 23")
 		m.lists([]string{"INSERT INTO p VALUES (1)", "DROP TABLE p1"}, "insert p 1")
 	},
+	"log_of_a_new_partition_that_waits": func(c *changeCase) {
+		m := writesWhileACopyWaits(c, newPartition)
+		m.saw("insert t 2,2,b", "read p 11,0", "read p 12,0")
+	},
+	"log_of_a_new_partition_behind_a_later_copy": func(c *changeCase) {
+		m := writesWhileACopyWaits(c, newPartition+"ALTER TABLE p ALTER n TYPE BIGINT USING n + 1")
+		m.saw("insert p 11,0", "insert t 2,2,b", "insert p 12,0")
+	},
+	"log_of_a_new_table_that_waits": func(c *changeCase) { // without a key, it gets no later copy that could restore a row
+		c.exec("CREATE PUBLICATION log_of_a_new_table_that_waits FOR TABLES IN SCHEMA public")
+		m := writesWhileACopyWaits(c, "ALTER TABLE p RENAME TO old; CREATE TABLE p (id INT, n INT); ALTER TABLE p REPLICA IDENTITY FULL")
+		slices.Sort(m.events)
+		m.saw("insert t 2,2,b", "read p 11,0", "read p 12,0")
+	},
 	"log_through_ddl_in_a_snapshot": func(c *changeCase) {
 		c.exec("INSERT INTO t SELECT generate_series(2, 20000), 0")
 		m := c.logOf(database.SnapshotConfig{ChunkRows: 500})
@@ -254,6 +268,29 @@ func transientTables(c *changeCase, published string) {
 
 	m.lists([]string{"CREATE TABLE p1 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1, 'a')", "DROP TABLE p1; ALTER TABLE p RENAME v TO w"})
 	m.awaitWarning("changes of public.p1 up to")
+}
+
+const newPartition = "CREATE TABLE p2 PARTITION OF p FOR VALUES FROM (10) TO (20); "
+
+// writesWhileACopyWaits runs ddl, which must lead to a copy of p, and inserts two rows while an open transaction delays that copy.
+// The source reads the first insert from the log during the delay, and the second one after it.
+func writesWhileACopyWaits(c *changeCase, ddl string) *mirror {
+	m := c.startedLog("CREATE TABLE p (id INT PRIMARY KEY, n INT) PARTITION BY RANGE (id); " +
+		"CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (10); INSERT INTO p VALUES (1, 0)")
+	m.stop()
+	c.exec(ddl)
+	open := c.session()
+	open.exec("BEGIN; INSERT INTO p VALUES (12, 0)")
+	m.restore()
+	m.awaitWarning("an open transaction that has written to the table")
+	c.exec("INSERT INTO p VALUES (11, 0); INSERT INTO t VALUES (2, 2, 'b')")
+	m.awaitEvent("insert t 2,2,b")
+	m.checkpoint()
+	m.stop()
+	open.exec("COMMIT")
+	m.restore()
+	m.catchUp()
+	return m
 }
 
 // writesDuringSnapshot changes random rows of a table while its snapshot is read and interrupted. key is the expression of row i's key.

@@ -90,6 +90,11 @@ func (f *follower) scheduleNew(t *pgTable, partition, now uint64) (early bool) {
 	case partition == 0:
 		f.schedule(t, s)
 	case !f.Logs() || slices.Contains(t.leaves, partition): // the rows of any other are those of its own partitions
+		// Behind a later copy of the table, the partition's rows count as part of that copy, which must not replace any change.
+		copiesTable := func(o capture.Snapshot) bool { return o.Table == s.Table && o.Again && o.Partition == 0 }
+		if s.Born && slices.ContainsFunc(f.At.Snapshots, copiesTable) {
+			s.Again, s.Repeats = true, true
+		}
 		f.At.Schedule(s)
 	}
 	return born != bornEarlier
@@ -136,6 +141,9 @@ func (f *follower) leftToCopy(t *pgTable, oid uint64) bool {
 		switch {
 		case s.Table != id || s.Again || s.Begun() || !covers && oid != t.OID: // the log may name the table instead of the partition
 		case !born && covers:
+			if s.Born { // NotBefore may still be raised, but only a first copy can now emit this change
+				f.At.Change(i, func(s *capture.Snapshot) { s.Born = false })
+			}
 			return true
 		case born && len(t.key) == 0:
 			if s.Partition == 0 && t.hasLaterFile() {
