@@ -189,6 +189,10 @@ var postgresLogCases = map[string]func(c *changeCase){
 			"ALTER TABLE p ATTACH PARTITION p3 FOR VALUES FROM (20) TO (30)",
 			"DELETE FROM p WHERE id = 21; INSERT INTO p VALUES (23)",
 		}, "read p 22", "read p 23")
+		m.lists([]string{ // one transaction creates and attaches it, and the log lacks the row that comes in between
+			"CREATE TABLE p4 (LIKE p); INSERT INTO p4 VALUES (31); ALTER TABLE p ATTACH PARTITION p4 FOR VALUES FROM (30) TO (40)",
+			"INSERT INTO p VALUES (32)",
+		}, "read p 31", "read p 32")
 		m.lists([]string{"INSERT INTO p VALUES (1)", "DROP TABLE p1"}, "insert p 1")
 	},
 	"log_of_a_new_partition_that_waits": func(c *changeCase) {

@@ -31,8 +31,12 @@ const (
 
 // pgBirthQuery says for each relation whether it is bornLogged, and whether it was published by the transaction that created it. The rows
 // of its system columns have that transaction. A new file means that it may have been unlogged at first.
+//
+// A partition that was attached may have had rows before, even within that transaction. ATTACH PARTITION updates the catalog's row of each
+// column, so a partition counts as published only if one of those rows is still from the command that created it.
 const pgBirthQuery = `SELECT c.oid, puballtables AND relfilenode IN (c.oid, 0), puballtables OR birth.xmin = COALESCE(
-		(SELECT i.xmin FROM pg_inherits i WHERE inhrelid = c.oid AND relispartition),
+		(SELECT CASE WHEN EXISTS (SELECT FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND a.xmin = birth.xmin
+			AND a.cmin = birth.cmin) THEN i.xmin ELSE '0' END FROM pg_inherits i WHERE inhrelid = c.oid AND relispartition),
 		(SELECT r.xmin FROM pg_publication_rel r WHERE prpubid = p.oid AND prrelid = c.oid), birth.xmin)
 	FROM pg_class c JOIN pg_attribute birth ON attrelid = c.oid AND attnum = -1, pg_publication p
 	WHERE c.oid = ANY ($1::oid[]) AND pubname = $2`
