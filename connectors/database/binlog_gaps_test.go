@@ -1,6 +1,8 @@
 package database_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/database"
@@ -32,4 +34,58 @@ func TestBinlogGaps(t *testing.T) {
 	s.exec("SET SESSION binlog_format = STATEMENT")
 	s.exec("DELETE FROM shop.items WHERE id = 2")
 	r.until(nil, "logged without its rows")
+}
+
+// The snapshot of a table reads another one that has taken its name. An archive keeps those rows, so it must get their deletes.
+func TestBinlogReplacedDuringSnapshot(t *testing.T) {
+	t.Parallel()
+	const create = "CREATE TABLE u (id INT PRIMARY KEY)"
+	replaced := func(c *changeCase, replacement []string, later ...string) *mirror {
+		const fill = "INSERT INTO u SELECT seq FROM seq_1_to_1000"
+		c.exec(create)
+		c.exec(fill)
+		m := c.mirrorOf(database.CaptureConfig{Server: c.config, Filter: c.selects, Overwrites: true, Snapshot: crawling(0)})
+		m.awaitEvent("read u 1")
+		m.checkpoint()
+		m.stop()
+		for _, statement := range append(slices.Clone(replacement), fill) {
+			c.exec(statement)
+		}
+		m.restore()
+		m.await(database.EventRead, 1)
+		m.checkpoint()
+		m.stop()
+		deleted := strings.TrimPrefix(m.events[len(m.events)-1], "read u ")
+		for _, statement := range append([]string{"DELETE FROM u WHERE id = " + deleted}, later...) {
+			c.exec(statement)
+		}
+		m.config.Snapshot = database.SnapshotConfig{}
+		m.restore()
+		m.converges()
+		return m
+	}
+	cases := map[string]func(c *changeCase){
+		"and_altered": func(c *changeCase) {
+			replaced(c, []string{"DROP TABLE u", create}, "ALTER TABLE u ADD n INT").awaitWarning("may keep rows that were deleted")
+		},
+		"and_dropped": func(c *changeCase) {
+			replaced(c, []string{"DROP TABLE u", create}, "DROP TABLE u").awaitWarning(".u up to")
+		},
+	}
+	for name, replacement := range map[string][]string{
+		"dropped":       {"DROP TABLE u", create},
+		"altered_first": {"ALTER TABLE u ADD n INT", "DROP TABLE u", create},
+		"twice":         {"DROP TABLE u", create, "DROP TABLE u", create},
+		"or_replace":    {"CREATE OR REPLACE TABLE u (id INT PRIMARY KEY)"},
+		"renamed":       {"RENAME TABLE u TO v", create},
+		"swapped":       {"CREATE TABLE w LIKE u", "RENAME TABLE u TO v, w TO u"},
+	} {
+		cases[name] = func(c *changeCase) {
+			m := replaced(c, replacement)
+			if !slices.Contains(m.events, "delete u") || len(m.checkpoint().Warnings) > 0 {
+				c.t.Errorf("want a delete and no warning; the warnings are %q", m.checkpoint().Warnings)
+			}
+		}
+	}
+	runCases(t, mariadb(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1"), cases)
 }

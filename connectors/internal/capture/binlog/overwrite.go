@@ -16,6 +16,33 @@ import (
 // the rows that the snapshot lacks, so it still needs the deletes and the changes of keys. This file decodes those into the schema that
 // the consumer got last, although DDL may have changed the table since. See capture/overwrite.go.
 
+// vacate removes a table that the log shows to be dropped or renamed. If a snapshot may have been read under its name, the name stays in
+// Position.Read, for announceSuccessor. A snapshot that is still pending may have replaced one that was read.
+func (f *follower) vacate(id string) {
+	if f.Options != nil && !f.Logs() && f.At.Scheduled(id) && !slices.Contains(f.At.Read, id) {
+		f.At.Read = append(slices.Clip(f.At.Read), id)
+	}
+	f.At.Release(id)
+	delete(f.decoders, id)
+}
+
+// announceSuccessor emits the schema of a new table ahead of its snapshot, if the consumer may have rows of it already. The catalog does
+// not tell a table from a later one with the same name and columns, so the snapshot of the former may have read the latter. Deletes of
+// those rows can be emitted only once the table has a schema. now is the catalog's table as of end, or nil if it is gone again.
+func (f *follower) announceSuccessor(name capture.QualifiedName, now *mysqlTable, end capture.Place) {
+	id := f.id(name)
+	switch {
+	case f.Logs() || f.At.Captured[id].Definition != nil || !slices.Contains(f.At.Read, id):
+	case now == nil:
+		f.NoteMissed(name, nil, flow.Time(f.second)*1000)
+	case f.Options.OverwritesTable(now.definition(0)):
+		f.adopt(now)
+		t := *f.At.Captured[id]
+		t.Described = end
+		f.redefine(t)
+	}
+}
+
 // sendSkippedDeletes emits those changes of a skipped rows event that the consumer still needs. It records a gap if their layout is
 // unknown.
 func (f *follower) sendSkippedDeletes(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent) error {

@@ -188,8 +188,7 @@ func (f *follower) moved(ctx context.Context, from, to capture.QualifiedName, on
 	if !f.selects(to) {
 		if old != nil {
 			f.hold(capture.EventDrop, old.Definition, nil)
-			f.At.Release(f.id(from))
-			delete(f.decoders, f.id(from))
+			f.vacate(f.id(from))
 		}
 		return nil
 	}
@@ -204,7 +203,7 @@ func (f *follower) moved(ctx context.Context, from, to capture.QualifiedName, on
 		before = replaced
 	} else if replaced != nil { // reselect has found it in the catalog, ahead of the log
 		f.holdGone(replaced.Definition)
-		f.At.Release(f.id(to))
+		f.vacate(f.id(to))
 	}
 	if old == nil || !online && old.Shadow {
 		f.At.Release(f.id(from))
@@ -221,8 +220,7 @@ func (f *follower) moved(ctx context.Context, from, to capture.QualifiedName, on
 	}
 	t := *old
 	t.QualifiedName, t.Shadow, t.Doubt = to, false, ""
-	f.At.Release(f.id(from))
-	delete(f.decoders, f.id(from))
+	f.vacate(f.id(from))
 	f.redefine(t)
 	return f.altered(ctx, to, before, doubt)
 }

@@ -99,8 +99,7 @@ func (f *follower) forget(ctx context.Context, name capture.QualifiedName, what 
 		err = f.lose(ctx, name, what)
 	}
 	if id := f.id(name); f.At.Captured[id] != nil {
-		f.At.Release(id)
-		delete(f.decoders, id)
+		f.vacate(id)
 	}
 	return err
 }
