@@ -65,6 +65,23 @@ func TestBinlogReplacedDuringSnapshot(t *testing.T) {
 		return m
 	}
 	cases := map[string]func(c *changeCase){
+		"renamed_back": func(c *changeCase) { // the catalog has the table under its old name, which must not count as a second table
+			c.exec(create)
+			c.exec("INSERT INTO u SELECT seq FROM seq_1_to_1000")
+			m := c.mirrorOf(database.CaptureConfig{Server: c.config, Filter: c.selects, Overwrites: true, Snapshot: crawling(1)})
+			m.awaitEvent("read u 1")
+			c.exec("RENAME TABLE u TO v")
+			m.awaitEvent("schema v id")
+			m.checkpoint()
+			m.stop()
+			c.exec("RENAME TABLE v TO u")
+			m.config.Snapshot = database.SnapshotConfig{}
+			m.restore()
+			m.converges()
+			if slices.Contains(m.events, "drop u") {
+				c.t.Error("a second table u was announced")
+			}
+		},
 		"and_altered": func(c *changeCase) {
 			replaced(c, []string{"DROP TABLE u", create}, "ALTER TABLE u ADD n INT").awaitWarning("may keep rows that were deleted")
 		},

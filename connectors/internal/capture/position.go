@@ -117,8 +117,10 @@ type replay struct {
 	Seen map[string]*Visibility `json:"seen,omitempty"`
 	// Unseen has the IDs of PostgreSQL's transactions that the log has shown, and that queries may not see yet.
 	Unseen []uint64 `json:"unseen,omitempty"`
-	// Read has the tables of MySQL whose snapshots Capture has begun. A name stays when its table is dropped or renamed.
+	// Read has the tables of MySQL whose snapshots Capture has begun.
 	Read []string `json:"read,omitempty"`
+	// Vacated has the names that such tables had before the log showed them to be dropped or renamed.
+	Vacated []string `json:"vacated,omitempty"`
 	// ReadAt has the place in the log of the snapshot of each such table without a key.
 	ReadAt map[string]Place `json:"readAt,omitempty"`
 	// Copies is for CaptureConfig.Log. It describes the first snapshots of tables with a key, by RangesID.

@@ -108,7 +108,6 @@ func (f *follower) reload(ctx context.Context, name capture.QualifiedName, reaso
 		f.Context.Log.Info("a table is read again, because "+reason, "table", name.String())
 		f.held = append(f.held, capture.Item{Kind: capture.EventReload, Group: f.Group, From: &capture.RowOrigin{Definition: schema}})
 	}
-	f.announceSuccessor(name, now, end)
 	delete(f.decoders, id)
 	distrustPrepared(&f.At, id)
 	overwrites := f.Options.OverwritesTable(f.At.Captured[id].Definition) && f.Group == ""

@@ -16,31 +16,45 @@ import (
 // the rows that the snapshot lacks, so it still needs the deletes and the changes of keys. This file decodes those into the schema that
 // the consumer got last, although DDL may have changed the table since. See capture/overwrite.go.
 
-// vacate removes a table that the log shows to be dropped or renamed. If a snapshot may have been read under its name, the name stays in
-// Position.Read, for announceSuccessor. A snapshot that is still pending may have replaced one that was read.
+// vacate removes a table that the log shows to be dropped or renamed. It notes the name for arrive, if a snapshot may have been read
+// under it. A snapshot that is still pending may have replaced one that was read.
 func (f *follower) vacate(id string) {
-	if f.Options != nil && !f.Logs() && f.At.Scheduled(id) && !slices.Contains(f.At.Read, id) {
-		f.At.Read = append(slices.Clip(f.At.Read), id)
+	read := f.At.Captured[id].Definition != nil && (f.At.Scheduled(id) || slices.Contains(f.At.Read, id))
+	if read && !f.Logs() && !slices.Contains(f.At.Vacated, id) {
+		f.At.Vacated = append(slices.Clip(f.At.Vacated), id)
 	}
 	f.At.Release(id)
 	delete(f.decoders, id)
 }
 
-// announceSuccessor emits the schema of a new table ahead of its snapshot, if the consumer may have rows of it already. The catalog does
-// not tell a table from a later one with the same name and columns, so the snapshot of the former may have read the latter. Deletes of
-// those rows can be emitted only once the table has a schema. now is the catalog's table as of end, or nil if it is gone again.
-func (f *follower) announceSuccessor(name capture.QualifiedName, now *mysqlTable, end capture.Place) {
+// arrive is reload for a table that the log shows under a name. A table that only the catalog has shown must not arrive, because the
+// position may still have it under another name.
+//
+// The catalog does not tell a table from a later one with the same name and columns, so the snapshot of an earlier table may have read
+// a new one. The consumer then needs the deletes of those rows, and so gets the schema now, ahead of the snapshot.
+func (f *follower) arrive(ctx context.Context, name capture.QualifiedName, reason string) error {
 	id := f.id(name)
-	switch {
-	case f.Logs() || f.At.Captured[id].Definition != nil || !slices.Contains(f.At.Read, id):
-	case now == nil:
-		f.NoteMissed(name, nil, flow.Time(f.second)*1000)
-	case f.Options.OverwritesTable(now.definition(0)):
-		f.adopt(now)
-		t := *f.At.Captured[id]
-		t.Described = end
-		f.redefine(t)
+	err := f.reload(ctx, name, reason)
+	if err != nil || !slices.Contains(f.At.Vacated, id) || f.At.Captured[id].Definition != nil || f.At.Captured[id].Stopped {
+		return err
 	}
+	now, err := f.describe(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case now == nil || f.checkWhole(now) != nil:
+		f.NoteMissed(name, nil, flow.Time(f.second)*1000)
+		return nil
+	case !f.Options.OverwritesTable(now.definition(0)):
+		return nil
+	}
+	f.adopt(now)
+	t := *f.At.Captured[id]
+	if t.Described, _, err = f.end(ctx); err != nil {
+		return err
+	}
+	f.redefine(t)
+	return f.reload(ctx, name, reason)
 }
 
 // sendSkippedDeletes emits those changes of a skipped rows event that the consumer still needs. It records a gap if their layout is

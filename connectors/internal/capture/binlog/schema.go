@@ -123,7 +123,7 @@ func (f *follower) altered(ctx context.Context, name capture.QualifiedName, befo
 		renamed.TableName = capture.TableName(name)
 		f.define(t, &renamed, schema)
 	}
-	return f.reload(ctx, name, doubt)
+	return f.arrive(ctx, name, doubt)
 }
 
 // derive returns the schema for the layout of t, and gives IDs to the new columns in t. before is the layout before the DDL. If the rows
@@ -207,7 +207,7 @@ func (f *follower) moved(ctx context.Context, from, to capture.QualifiedName, on
 	}
 	if old == nil || !online && old.Shadow {
 		f.At.Release(f.id(from))
-		return f.reload(ctx, to, "it was replaced by a table whose columns were not tracked")
+		return f.arrive(ctx, to, "it was replaced by a table whose columns were not tracked")
 	}
 	if id := f.id(from); !online && (f.pending(id) || slices.Contains(f.At.Read, id)) {
 		doubt = "it was renamed during its snapshot"

@@ -160,7 +160,7 @@ func (f *follower) create(ctx context.Context, p *tokens) error {
 		return nil
 	}
 	if f.Options != nil && f.selects(name) {
-		return f.reload(ctx, name, "it was created")
+		return f.arrive(ctx, name, "it was created")
 	}
 	t, err := f.created(ctx, name, cmp.Or(p.group(), p), p)
 	switch {
