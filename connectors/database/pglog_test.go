@@ -140,6 +140,21 @@ var postgresLogCases = map[string]func(c *changeCase){
 		}, "insert b 1", "delete b 1")
 		m.lists([]string{"INSERT INTO a VALUES (2)", "DROP TABLE a"}, "insert a 2", "drop a")
 	},
+	"log_of_a_table_dropped_during_its_first_copy": func(c *changeCase) {
+		c.exec("CREATE TABLE other (id INT PRIMARY KEY); CREATE TABLE a (id INT PRIMARY KEY, n INT); " +
+			"INSERT INTO a SELECT i, 0 FROM generate_series(1, 1000) i")
+		m := c.logOf(crawling(1))
+		m.listsOnly = true
+		m.until(func() bool { return strings.Count(m.changesOf("a"), "read a") > 2 })
+		m.checkpoint()
+		m.stop()
+		m.events = nil
+		c.run("UPDATE a SET n = 1 WHERE id IN (1, 1000)", "DELETE FROM a WHERE id IN (2, 999)", "DROP TABLE a")
+		m.restore()
+		m.catchUp()
+		st.Equal(c.t, []string{m.changesOf("a")}, "update a 1,1; delete a 2,NULL; drop a")
+		m.awaitWarning("changes of public.a up to")
+	},
 	"log_of_new_tables": func(c *changeCase) {
 		m := c.startedLog("CREATE SCHEMA staging; CREATE PUBLICATION log_of_new_tables FOR ALL TABLES")
 		m.lists([]string{

@@ -2,9 +2,12 @@ package postgres
 
 import (
 	"cmp"
+	"maps"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/connectors/internal/capture"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // This file decides when a dropped table leaves the position. The follower may adopt a catalog that lacks the table
@@ -20,7 +23,7 @@ import (
 // A dropped table whose changes have not been read up to the drop lingers, with these exceptions:
 //
 //   - The consumer is a mirror.
-//   - The consumer is a log, and the table's first copy is still pending, so it can never be completed.
+//   - The consumer is a log, and the table's first copy is pending, and has not begun or has no key to tell the emitted rows by.
 //   - The consumer is an archive, and the table is stopped, or has no key and a pending snapshot.
 //   - The consumer is an archive, and one of kept was renamed, and now has the table's name or target.
 func (f *follower) lingers(id string, gone bool, kept []*pgTable, now uint64) *capture.Table {
@@ -30,7 +33,7 @@ func (f *follower) lingers(id string, gone bool, kept []*pgTable, now uint64) *c
 		return t.QualifiedName != f.At.Captured[t.id()].QualifiedName && f.succeeds(t, &entry)
 	}
 	switch {
-	case !gone, f.At.CursorOf(id).LSN >= entry.DroppedBy, f.Logs() && f.At.FirstCopy(id, 0) >= 0:
+	case !gone, f.At.CursorOf(id).LSN >= entry.DroppedBy, f.Logs() && f.At.FirstCopy(id, 0) >= 0 && !f.partlyCopied(id):
 		return nil
 	case f.Logs():
 		return &entry
@@ -43,6 +46,26 @@ func (f *follower) lingers(id string, gone bool, kept []*pgTable, now uint64) *c
 		return nil
 	}
 	return &entry
+}
+
+// partlyCopied reports whether the pending first copy of a table has emitted the rows up to some key.
+func (f *follower) partlyCopied(id string) bool {
+	return f.At.UnreadAbove(id, 0) != nil && f.At.Copies[id] != nil
+}
+
+// abandonSnapshots cancels the snapshots of a table that lingers. A log still gets the changes of the keys that a first copy has read.
+// It has none of the other rows, so one more range, which has seen every transaction, keeps their changes from it.
+func (f *follower) abandonSnapshots(id string) {
+	if f.Logs() && f.partlyCopied(id) {
+		t, copied := f.At.Captured[id], *f.At.Copies[id]
+		rest := capture.ReadRange{After: f.At.UnreadAbove(id, 0)}
+		rest.Seen = &capture.Visibility{Replayed: math.MaxUint64}
+		copied.Ranges = append(slices.Clip(copied.Ranges), rest)
+		f.At.Copies = maps.Clone(f.At.Copies)
+		f.At.Copies[id] = &copied
+		f.NoteMissed(t.QualifiedName, t.Definition, timeservice.Wall{}.Now())
+	}
+	f.At.Snapshots = slices.DeleteFunc(slices.Clone(f.At.Snapshots), func(s capture.Snapshot) bool { return s.Table == id })
 }
 
 // succeeds reports whether a table takes the name or the target of a dropped one.

@@ -252,7 +252,7 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 			// A new table with the same name or target waits for the adoption that releases this one, unless the consumer is a
 			// log.
 			fresh = slices.DeleteFunc(fresh, func(t *pgTable) bool { return !f.Logs() && f.succeeds(t, entry) })
-			f.At.Snapshots = slices.DeleteFunc(slices.Clone(f.At.Snapshots), func(s capture.Snapshot) bool { return s.Table == id })
+			f.abandonSnapshots(id)
 			continue
 		}
 		f.Push(capture.Item{Kind: capture.EventDrop, Gone: gone[id], From: &capture.RowOrigin{Definition: f.At.Captured[id].Definition}})
