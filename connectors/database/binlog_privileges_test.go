@@ -119,6 +119,22 @@ var privilegeCases = map[string]func(c *changeCase){
 		m.has("t has id,n", "t: 1,4", "u has id", "u: 2")
 		r.until(nil, "may not read the column note")
 	},
+	"granted_again_while_behind": func(c *changeCase) { // the source reaches the REVOKE in the log only when the grants are as before
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE v (id INT PRIMARY KEY, n INT); " +
+			"INSERT INTO u VALUES (1); INSERT INTO v VALUES (1, 2)")
+		for i := range 14 {
+			c.exec(fmt.Sprintf("INSERT INTO t SELECT id + %d, n, note FROM t", 1<<i))
+		}
+		user := c.restrict("SELECT ON t", "SELECT, REFERENCES ON u", "SELECT (id, n), REFERENCES ON v")
+		m := c.mirror().started()
+		const delay = "UPDATE t SET n = n + 1; " // more rows than the source buffers, so it waits until the mirror reads them
+		c.exec(delay + "ALTER TABLE u FORCE; ALTER TABLE v FORCE; " + delay +
+			"REVOKE SELECT ON u FROM " + user + "; REVOKE SELECT (n) ON v FROM " + user)
+		m.stops("u", "the user may not read it")
+		m.awaitEvent("schema v id")
+		c.exec("GRANT SELECT ON u TO " + user + "; GRANT SELECT (n) ON v TO " + user + "; INSERT INTO u VALUES (2)")
+		m.converges()
+	},
 	"grants_of_a_role": func(c *changeCase) {
 		user := c.restrict()
 		activate := "SET DEFAULT ROLE readers FOR "

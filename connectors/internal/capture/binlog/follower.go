@@ -79,6 +79,7 @@ type follower struct {
 
 	// grants is what SHOW GRANTS has returned at the last review of the tables, and savedGrants the same as of the saved position.
 	grants, savedGrants []string
+	reviewedUpTo        capture.Place   // see privilegeStatement
 	sequences           map[string]bool // see isSequence
 
 	charsets   map[string]*serverCharset
@@ -125,7 +126,7 @@ func (f *follower) session(ctx context.Context) (err error) {
 	f.held, f.repeats = nil, true
 	f.decoders, f.labels, f.txn = map[string]*rowDecoder{}, map[string]*string{}, binlogTransaction{}
 	f.gate, f.here = binlogGate{preparedRows: map[string]preparedRows{}}, capture.Place{}
-	f.grants, f.sequences = f.savedGrants, map[string]bool{}
+	f.grants, f.reviewedUpTo, f.sequences = f.savedGrants, capture.Place{}, map[string]bool{}
 	f.charsets, f.collations = map[string]*serverCharset{}, map[uint16]string{}
 	if err = f.prepare(ctx); err == nil {
 		err = f.reportCascades(ctx)
@@ -217,7 +218,7 @@ func (f *follower) prepare(ctx context.Context) error {
 	}
 	if err == nil && !f.SnapshotOnly {
 		f.here = f.At.Place()
-		err = f.reviewPrivileges(ctx)
+		err = f.reviewPrivileges(ctx, false)
 	}
 	if err != nil {
 		return err
@@ -441,7 +442,7 @@ func (f *follower) queryEvent(ctx context.Context, e *replication.QueryEvent) er
 		err = f.forEachJoined(func() error { return f.statement(ctx, s) })
 	}
 	if err == nil && !f.txn.open && privilegeWords.MatchString(text) {
-		err = f.reviewPrivileges(ctx)
+		err = f.privilegeStatement(ctx, text)
 	}
 	return err
 }

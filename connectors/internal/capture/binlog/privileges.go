@@ -32,6 +32,9 @@ import (
 // privilegeWords matches the statements that may change what the user may read.
 var privilegeWords = regexp.MustCompile(`(?i)\b(grant|revoke|privileges|role)\b`)
 
+// revokingWords matches those of them that may take a privilege away.
+var revokingWords = regexp.MustCompile(`(?i)\b(revoke|role)\b`)
+
 // The numbers of the server's errors.
 const errTableDenied, errColumnDenied = 1142, 1143
 
@@ -40,8 +43,23 @@ func maySelect(privileges *string) bool {
 	return privileges != nil && strings.Contains(*privileges, "select")
 }
 
-// reviewPrivileges reviews all tables, unless the user has the same privileges as at the last review.
-func (f *follower) reviewPrivileges(ctx context.Context) error {
+// privilegeStatement handles a logged statement that privilegeWords matches.
+//
+// Equal grants do not prove that nothing has changed. While the source was behind the log, a privilege may have been revoked and granted
+// again, and a snapshot in between has then missed a table or a column. So a statement that may revoke one always causes a review. That
+// review also serves the statements which are already in the log, so a backlog of them costs only one.
+func (f *follower) privilegeStatement(ctx context.Context, text string) (err error) {
+	always := revokingWords.MatchString(text) && f.reviewedUpTo.Before(f.here)
+	if always {
+		if f.reviewedUpTo, _, err = f.end(ctx); err != nil {
+			return err
+		}
+	}
+	return f.reviewPrivileges(ctx, always)
+}
+
+// reviewPrivileges reviews all tables if always is set, or if the user's privileges differ from those at the last review.
+func (f *follower) reviewPrivileges(ctx context.Context, always bool) error {
 	for _, pool := range []*sql.DB{f.pool, f.impatientPool} {
 		pool.SetMaxIdleConns(0) // a connection keeps the roles and the global privileges that it has started with
 		pool.SetMaxIdleConns(dbserver.IdleConns)
@@ -51,7 +69,7 @@ func (f *follower) reviewPrivileges(ctx context.Context) error {
 		grants = append(grants, *row[0])
 		return true
 	})
-	if err != nil || slices.Equal(grants, f.grants) {
+	if err != nil || !always && slices.Equal(grants, f.grants) {
 		return err
 	}
 	f.grants = grants
