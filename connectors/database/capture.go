@@ -43,7 +43,8 @@ type CaptureConfig struct {
 	// then reported as one too, and not as an EventReload.
 	IgnoresTruncate bool
 	// Overwrites says that the consumer keeps its rows at an EventReload without a Group, and writes the snapshot over them by key.
-	// The deletes that precede that snapshot are then still reported, with only their keys.
+	// The deletes that precede that snapshot are then still reported, with only their keys. A consumer that does so for only some
+	// tables sets it too: for the others, these deletes find no rows.
 	Overwrites bool
 	// NeedsOldRows, unless it is nil, selects tables that the consumer overwrites too, but whose rows it cannot delete by the key alone.
 	// It gets their deletes and updates with all values that the log has and the last EventSchema can hold.

@@ -18,14 +18,15 @@ type archiveStage struct{ down, running, want string }
 
 // archiveCase is a table src.t, which is copied to dst.t with the default behavior unless more says otherwise.
 type archiveCase struct {
-	more   string // further sections of the file
+	more   string // further keys of the sink, and further sections of the file
 	shown  string // an expression over the archive's rows
 	stages []archiveStage
 }
 
 const (
-	byCode      = "transform: [{source-table: src.t, primary-keys: code}]"
-	softDeleted = `transform: [{source-table: src.t, projection: '\*, __data_event_type__ AS op', converter-after-transform: SOFT_DELETE}]`
+	byCode       = "transform: [{source-table: src.t, primary-keys: code}]"
+	softDeleted  = `transform: [{source-table: src.t, projection: '\*, __data_event_type__ AS op', converter-after-transform: SOFT_DELETE}]`
+	keepsDropped = "  exclude.schema.changes: [drop.table]\npipeline: {schema.change.behavior: evolve}"
 )
 
 // follow runs a case. source and sink have the keys of those sections.
@@ -37,8 +38,8 @@ func (c archiveCase) follow(t *testing.T, db *servertest.Database, source, sink 
 			st.Must(t, err)
 		}
 	}
-	p, err := Parse("p.yaml", fmt.Sprintf("source: {hostname: 127.0.0.1, port: %d, password: '', %s}\nsink: {type: jdbc, %s}\n"+
-		"route: [{source-table: src.t, sink-table: dst.t}]\n%s", db.Port, source, sink, c.more))
+	p, err := Parse("p.yaml", fmt.Sprintf("source: {hostname: 127.0.0.1, port: %d, password: '', %s}\n"+
+		"route: [{source-table: src.t, sink-table: dst.t}]\nsink:\n  type: jdbc\n  %s\n%s", db.Port, source, sink, c.more))
 	st.Must(t, err)
 	config := local.Config{CheckpointDir: t.TempDir(), CheckpointInterval: 50 * time.Millisecond}
 	for _, stage := range c.stages {
@@ -95,6 +96,17 @@ func TestArchivesOfPostgres(t *testing.T) {
 			{create, "", "a1f b2f c3f"}, {changes, "", "a1t c3f d2f e5f"},
 			{"", "TRUNCATE src.t; INSERT INTO src.t VALUES (6, 'f', 6)", "a1t c3f d2f e5f f6f"},
 		}},
+		// The target is a mirror until its table is dropped and created again.
+		"created_again": {keepsDropped, "id", []archiveStage{
+			{create, "", "1 2 3"}, {changes, "", "2 3 5"},
+			{"DROP TABLE src.t; CREATE TABLE src.t (id int PRIMARY KEY, v int); INSERT INTO src.t VALUES (6), (7)", "", "2 3 5 6 7"},
+			{"ALTER TABLE src.t ADD r float DEFAULT random(); DELETE FROM src.t WHERE id = 6; INSERT INTO src.t VALUES (8)", "", "2 3 5 7 8"},
+		}},
+		"mirror_with_new_key": {keepsDropped, "id, code", []archiveStage{
+			{create, "", "1a 2b 3c"},
+			{`ALTER TABLE src.t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (code, id), ADD r float DEFAULT random();
+				DELETE FROM src.t WHERE id = 1; INSERT INTO src.t VALUES (2, 'x')`, "", "2b 2x 3c"},
+		}},
 		"retyped_key": {"", "id", []archiveStage{
 			{create, "", "1 2 3"}, {"DELETE FROM src.t WHERE id = 1; ALTER TABLE src.t ALTER id TYPE numeric(19)", "", "2 3"},
 		}},
@@ -103,7 +115,7 @@ func TestArchivesOfPostgres(t *testing.T) {
 			_, err := db.DB.Exec("DROP SCHEMA IF EXISTS src, dst CASCADE; CREATE SCHEMA src")
 			st.Must(t, err)
 			c.follow(t, db, "type: postgres, username: weir, tables: postgres.src.t, slot.name: "+name,
-				fmt.Sprintf("url: 'jdbc:postgresql://%s/postgres', username: weir", db.Address))
+				fmt.Sprintf("url: 'jdbc:postgresql://%s/postgres'\n  username: weir", db.Address))
 		})
 	}
 }
@@ -135,11 +147,22 @@ func TestArchivesOfMySQL(t *testing.T) {
 		"minimal_rows": byID("SET binlog_row_image = MINIMAL; DELETE FROM src.t WHERE id = 1; SET binlog_row_image = FULL", "2 3"),
 		"primary_keys": {byCode, "code", []archiveStage{{create, "", "a b c"}, {changes, "", "c d e"}}},
 		"soft_delete":  {softDeleted, "code, v, op = '-D'", []archiveStage{{create, "", "a10 b20 c30"}, {changes, "", "a11 c30 d20 e50"}}},
+		// The target is a mirror until its table is dropped and created again.
+		"created_again": {keepsDropped, "id", []archiveStage{
+			{create, "", "1 2 3"}, {changes, "", "2 3 5"},
+			{"DROP TABLE src.t; CREATE TABLE src.t (id INT PRIMARY KEY, v INT); INSERT INTO src.t (id) VALUES (6), (7)", "", "2 3 5 6 7"},
+			{"ALTER TABLE src.t ADD h INT AS (v + 1) STORED; DELETE FROM src.t WHERE id = 6; INSERT INTO src.t (id) VALUES (8)", "", "2 3 5 7 8"},
+		}},
+		"mirror_with_new_key": {keepsDropped, "id, code", []archiveStage{
+			{create, "", "1a 2b 3c"},
+			{`ALTER TABLE src.t DROP PRIMARY KEY, ADD PRIMARY KEY (code, id);
+				DELETE FROM src.t WHERE id = 1; INSERT INTO src.t VALUES (2, 'x', 0)`, "", "2b 2x 3c"},
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := db.DB.Exec("DROP DATABASE IF EXISTS src; DROP DATABASE IF EXISTS dst; CREATE DATABASE src; CREATE DATABASE dst")
 			st.Must(t, err)
-			c.follow(t, db, "type: mysql, username: root, tables: src.t", fmt.Sprintf("url: 'jdbc:mysql://%s/dst', username: root", db.Address))
+			c.follow(t, db, "type: mysql, username: root, tables: src.t", fmt.Sprintf("url: 'jdbc:mysql://%s/dst'\n  username: root", db.Address))
 		})
 	}
 }

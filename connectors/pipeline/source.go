@@ -49,7 +49,7 @@ func (d *definition) events() connectors.Source[database.Event] {
 	c := d.capture
 	applies, err := d.options.Applies(replica.TruncateTable, "")
 	c.IgnoresTruncate = !applies && err == nil
-	c.Overwrites = c.IgnoresTruncate && d.keepsTables()
+	c.Overwrites = d.keepsTables() && d.archivesAll()
 	c.NeedsOldRows = func(s *database.TableSchema) bool {
 		rule, _ := d.ruleFor(s.TableName) // the error stops the table
 		return rule != nil && d.keepsTables() && (rule.softDelete && len(s.Key)+len(rule.key) > 0 || c.Overwrites && len(rule.key) > 0)

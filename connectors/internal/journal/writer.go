@@ -170,6 +170,11 @@ func (w *writer) hold(f *feed, b *replica.Batch) error {
 	selected := rows.Selected()
 	if f.rows.N == 0 && len(selected) > 0 {
 		w.holding = append(w.holding, f)
+		for _, t := range f.targets {
+			if !slices.Contains(f.spared, t.Routed) && t.NoteRows() {
+				w.Changed = true
+			}
+		}
 	}
 	f.rows.Gather(f.forms, rows, selected)
 	const valueBytes = 8
@@ -193,9 +198,6 @@ func (w *writer) flush() error {
 			t := f.targets[i]
 			if slices.Contains(f.spared, t.Routed) {
 				continue
-			}
-			if t.NoteRows() {
-				w.Changed = true
 			}
 			err = w.keep(w.write(t, f.source, f.types, f.rows.N), body)
 		}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/weirstream/weir/sql/column"
 )
 
 // This file has the decisions that all sinks with tables share; start with Lifecycle.Take. A source is a table of the captured database,
@@ -45,6 +47,7 @@ type Tables[T Record, F any] interface {
 	// Confirm is called before a batch changes the rows of a target.
 	Confirm(t T, b *Batch) error
 
+	// Write must call NoteRows on the targets that get the rows before it returns, even if it only buffers them.
 	Write(f F, b *Batch) error
 	Truncate(f F, t T)
 	// Publish is called when a source's snapshot has ended, and t awaits no other. grouped says that it was part of a requested copy.
@@ -78,7 +81,7 @@ type Lifecycle[T Record, F any] struct {
 	announced map[uint64]*announced[T, F] // by Table.ID; only in this attempt, and not while the source is stopped
 }
 
-type announced[T, F any] struct {
+type announced[T Record, F any] struct {
 	targets []T
 	feed    F
 }
@@ -140,7 +143,21 @@ func (l *Lifecycle[T, F]) take(b *Batch) error {
 		}
 		return nil
 	}
+	if source.findsNothing(&b.Rows) {
+		return nil
+	}
 	return l.Tables.Write(source.feed, b)
+}
+
+// findsNothing reports whether rows are only deletes by key, and the targets are Emptied. A source sends such deletes ahead of a snapshot
+// in case a target is an archive. Writing them would end Emptied, and the snapshot could then no longer bring another key or other types.
+func (a *announced[T, F]) findsNothing(rows *column.Batch) bool {
+	for _, record := range a.targets {
+		if t := record.target(); !t.Emptied || len(t.Key) == 0 {
+			return false
+		}
+	}
+	return rows.Ops != nil && !slices.ContainsFunc(rows.Selected(), func(i int32) bool { return !rows.Ops[i].Retracts() })
 }
 
 // announce binds the source table of a batch to its targets.
