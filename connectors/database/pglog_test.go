@@ -155,6 +155,19 @@ var postgresLogCases = map[string]func(c *changeCase){
 		st.Equal(c.t, []string{m.changesOf("a")}, "update a 1,1; delete a 2,NULL; drop a")
 		m.awaitWarning("changes of public.a up to")
 	},
+	"log_of_tables_dropped_before_their_copies": func(c *changeCase) {
+		c.exec("CREATE TABLE other (id INT PRIMARY KEY); CREATE TABLE a (n INT); ALTER TABLE a REPLICA IDENTITY FULL; " +
+			"CREATE TABLE b (id INT PRIMARY KEY); INSERT INTO a SELECT generate_series(1, 1000); INSERT INTO b SELECT n FROM a")
+		m := c.logOf(crawling(1))
+		m.listsOnly = true
+		m.await(database.EventRead, 1)
+		m.checkpoint()
+		m.stop()
+		c.run("DROP TABLE a, b")
+		m.restore()
+		m.awaitWarning("changes of public.a up to")
+		m.awaitWarning("changes of public.b up to")
+	},
 	"log_of_new_tables": func(c *changeCase) {
 		m := c.startedLog("CREATE SCHEMA staging; CREATE PUBLICATION log_of_new_tables FOR ALL TABLES")
 		m.lists([]string{

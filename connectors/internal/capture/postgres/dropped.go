@@ -48,6 +48,14 @@ func (f *follower) lingers(id string, gone bool, kept []*pgTable, now uint64) *c
 	return &entry
 }
 
+// noteUncopied warns a log that it lacks rows of a dropped table, if the first copy of the table or of a partition has not ended.
+func (f *follower) noteUncopied(id string) {
+	if f.Logs() && slices.ContainsFunc(f.At.Snapshots, func(s capture.Snapshot) bool { return s.Table == id && !s.Again }) {
+		t := f.At.Captured[id]
+		f.NoteMissed(t.QualifiedName, t.Definition, timeservice.Wall{}.Now())
+	}
+}
+
 // partlyCopied reports whether the pending first copy of a table has emitted the rows up to some key.
 func (f *follower) partlyCopied(id string) bool {
 	return f.At.UnreadAbove(id, 0) != nil && f.At.Copies[id] != nil
@@ -57,13 +65,12 @@ func (f *follower) partlyCopied(id string) bool {
 // It has none of the other rows, so one more range, which has seen every transaction, keeps their changes from it.
 func (f *follower) abandonSnapshots(id string) {
 	if f.Logs() && f.partlyCopied(id) {
-		t, copied := f.At.Captured[id], *f.At.Copies[id]
+		copied := *f.At.Copies[id]
 		rest := capture.ReadRange{After: f.At.UnreadAbove(id, 0)}
 		rest.Seen = &capture.Visibility{Replayed: math.MaxUint64}
 		copied.Ranges = append(slices.Clip(copied.Ranges), rest)
 		f.At.Copies = maps.Clone(f.At.Copies)
 		f.At.Copies[id] = &copied
-		f.NoteMissed(t.QualifiedName, t.Definition, timeservice.Wall{}.Now())
 	}
 	f.At.Snapshots = slices.DeleteFunc(slices.Clone(f.At.Snapshots), func(s capture.Snapshot) bool { return s.Table == id })
 }

@@ -247,6 +247,9 @@ func (f *follower) adopt(tables []*pgTable, gone map[string]bool, now uint64) {
 		if captured[id] != nil {
 			continue
 		}
+		if gone[id] {
+			f.noteUncopied(id)
+		}
 		if entry := f.lingers(id, gone[id], kept, now); entry != nil {
 			captured[id] = entry
 			// A new table with the same name or target waits for the adoption that releases this one, unless the consumer is a
