@@ -40,8 +40,8 @@ func TestBinlogGaps(t *testing.T) {
 func TestBinlogReplacedDuringSnapshot(t *testing.T) {
 	t.Parallel()
 	const create = "CREATE TABLE u (id INT PRIMARY KEY)"
+	const fill = "INSERT INTO u WITH RECURSIVE s (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 1000) SELECT i FROM s"
 	replaced := func(c *changeCase, replacement []string, later ...string) *mirror {
-		const fill = "INSERT INTO u SELECT seq FROM seq_1_to_1000"
 		c.exec(create)
 		c.exec(fill)
 		m := c.mirrorOf(database.CaptureConfig{Server: c.config, Filter: c.selects, Overwrites: true, Snapshot: crawling(0)})
@@ -67,7 +67,7 @@ func TestBinlogReplacedDuringSnapshot(t *testing.T) {
 	cases := map[string]func(c *changeCase){
 		"renamed_back": func(c *changeCase) { // the catalog has the table under its old name, which must not count as a second table
 			c.exec(create)
-			c.exec("INSERT INTO u SELECT seq FROM seq_1_to_1000")
+			c.exec(fill)
 			m := c.mirrorOf(database.CaptureConfig{Server: c.config, Filter: c.selects, Overwrites: true, Snapshot: crawling(1)})
 			m.awaitEvent("read u 1")
 			c.exec("RENAME TABLE u TO v")
@@ -103,6 +103,9 @@ func TestBinlogReplacedDuringSnapshot(t *testing.T) {
 				c.t.Errorf("want a delete and no warning; the warnings are %q", m.checkpoint().Warnings)
 			}
 		}
+	}
+	if onMySQL {
+		delete(cases, "or_replace") // only MariaDB has that statement
 	}
 	runCases(t, mariadb(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1"), cases)
 }
