@@ -35,6 +35,7 @@ func TestBinlogIntoLog(t *testing.T) {
 		return
 	}
 	runCases(t, s, map[string]func(c *changeCase){"log_slow_commit": slowCommit})
+	runCases(t, s, map[string]func(c *changeCase){"log_beside_xa": snapshotBesideXA})
 	runCases(t, s, map[string]func(c *changeCase){"log_unordered_commits": unorderedCommits})
 	s.exec("SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = OFF_PERMISSIVE; SET GLOBAL gtid_mode = OFF; " +
 		"SET GLOBAL binlog_transaction_compression = ON")
@@ -90,6 +91,35 @@ func slowCommit(c *changeCase) {
 	m := c.logOf(database.SnapshotConfig{}).started()
 	st.Must(c.t, <-committed)
 	m.converges()
+}
+
+// snapshotBesideXA copies a table while XA transactions on another one never pause.
+func snapshotBesideXA(c *changeCase) {
+	c.exec("CREATE TABLE other (id INT PRIMARY KEY, n INT); INSERT INTO t (id) SELECT i + 2 FROM " + counting(600))
+	ctx, stop := context.WithCancel(c.t.Context())
+	var writers sync.WaitGroup
+	defer writers.Wait()
+	defer stop()
+	for writer := range 8 {
+		s := c.session()
+		writers.Go(func() {
+			for ctx.Err() == nil {
+				if _, err := s.db.Exec(fmt.Sprintf("XA START 'o%d'; INSERT INTO other VALUES (%[1]d, 0) ON DUPLICATE KEY UPDATE n = n + 1; "+
+					"XA END 'o%[1]d'; XA PREPARE 'o%[1]d'; XA COMMIT 'o%[1]d'", writer)); err != nil {
+					c.t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	m := c.mirrorOf(database.CaptureConfig{
+		Server: c.config, Log: true, Snapshot: database.SnapshotConfig{ChunkRows: 60},
+		Filter: func(n database.TableName) bool { return c.selects(n) && n.Name == "t" },
+	})
+	m.await(database.EventSnapshotEnd, 1)
+	if m.counts[database.EventRead] != 601 {
+		c.t.Errorf("the events were %v", m.counts)
+	}
 }
 
 // loggedTable describes a table w whose key has the column k, and perhaps j. key is the expression of the key of row $.

@@ -41,6 +41,9 @@ import (
 // it commits in the order of the log, so the invisible transactions are the last ones, and it reports an upper bound of
 // their number. If that is n, a place is safe if at least n logged transactions follow it. So a retry keeps its low
 // place, and lets the log grow past it.
+//
+// An XA transaction logs its rows when it is prepared, which may be before the window. So its commit spoils the window, unless
+// it is known to have no rows of the table. To learn that, a retry also reads the log from the low place of the spoiled window.
 
 // enumOrder and setOrder begin the ColumnOrder of an ENUM or a SET. The labels follow, separated by NUL. Apart from
 // these, IntegerOrder and Bytewise, a ColumnOrder is SQL that converts a parameter to the column's type, so that the
@@ -166,6 +169,7 @@ func (f *follower) exactPages(t *mysqlTable, c exactCopy) capture.PageReader {
 	}}
 	return func(ctx context.Context, p *capture.SnapshotPage) error {
 		var low capture.Place
+		r.spoiledLow = capture.Place{}
 		for pauses := (backoff.Exponential{First: time.Millisecond, Longest: time.Second}); ; {
 			err := r.inTransaction(ctx, func() error { return r.tryPage(ctx, p, &low) })
 			if !errors.Is(err, errPageUncertain) && !dbserver.IsMySQLError(err, dbserver.DefinitionChanged) { // both come before the first row
@@ -184,7 +188,8 @@ var errPageUncertain = errors.New("the place of the page in the log is not certa
 type exactReader struct {
 	*follower
 	exactCopy
-	table *mysqlTable
+	table      *mysqlTable
+	spoiledLow capture.Place // the low place of the present page's last spoiled window
 }
 
 // inTransaction lets one connection serve the queries of work, and ends the transaction that it may begin.
@@ -288,7 +293,7 @@ func (r *exactReader) tryPage(ctx context.Context, p *capture.SnapshotPage, low 
 		err = r.closeWindow(ctx, w)
 	}
 	if w.spoiled {
-		*low = capture.Place{}
+		r.spoiledLow, *low = w.low, capture.Place{}
 	}
 	if err != nil {
 		return err
@@ -366,18 +371,33 @@ func (r *exactReader) closeWindow(ctx context.Context, w *window) (err error) {
 		return err
 	}
 	var txn binlogTransaction
-	err = r.scan(ctx, w.low, nil, w.high, func(e *replication.BinlogEvent) error {
+	touches := false               // the current transaction has changed the table
+	unrelated := map[string]bool{} // by the ID of a prepared XA transaction: it has not
+	err = r.scan(ctx, cmp.Or(r.spoiledLow, w.low), nil, w.high, func(e *replication.BinlogEvent) error {
+		inside := !r.here.Before(w.low)
 		return unpacked(e, func(e *replication.BinlogEvent) (err error) {
-			if txn.observe(e) && r.here.Before(w.checked) {
-				w.invisible--
-			}
 			switch x := e.Event.(type) {
 			case *replication.RowsEvent:
-				err = r.collect(ctx, w, e.Header, x)
+				touches = touches || r.id(nameOf(x.Table)) == r.id(r.table.QualifiedName)
+				if inside {
+					err = r.collect(ctx, w, e.Header, x)
+				}
 			case *replication.QueryEvent:
 				text := strings.ToLower(string(x.Query))
-				undoes := strings.HasPrefix(text, "rollback") || strings.HasPrefix(text, "xa end ")
-				w.spoiled = undoes && len(w.rows) > 0 || strings.HasPrefix(text, "xa commit ") || r.isNamedIn(text)
+				spoils := r.isNamedIn(text)
+				touches = touches || spoils
+				if xid, ok := strings.CutPrefix(text, "xa end "); ok {
+					unrelated[xid], spoils = !touches, touches
+				} else if xid, ok := strings.CutPrefix(text, "xa commit "); ok {
+					spoils = !unrelated[xid]
+				}
+				w.spoiled = inside && (spoils || strings.HasPrefix(text, "rollback") && len(w.rows) > 0)
+			}
+			if txn.observe(e) {
+				touches = false
+				if inside && r.here.Before(w.checked) {
+					w.invisible--
+				}
 			}
 			if w.spoiled {
 				return errPageUncertain
