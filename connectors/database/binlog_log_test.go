@@ -93,9 +93,9 @@ func slowCommit(c *changeCase) {
 	m.converges()
 }
 
-// snapshotBesideXA copies a table while XA transactions on another one never pause.
+// snapshotBesideXA copies a table while XA transactions on it and on another one never pause.
 func snapshotBesideXA(c *changeCase) {
-	c.exec("CREATE TABLE other (id INT PRIMARY KEY, n INT); INSERT INTO t (id) SELECT i + 2 FROM " + counting(600))
+	c.exec("CREATE TABLE other (id INT PRIMARY KEY, n INT); INSERT INTO t (id, n) SELECT i + 2, 0 FROM " + counting(600))
 	ctx, stop := context.WithCancel(c.t.Context())
 	var writers sync.WaitGroup
 	defer writers.Wait()
@@ -105,7 +105,7 @@ func snapshotBesideXA(c *changeCase) {
 		writers.Go(func() {
 			for ctx.Err() == nil {
 				if _, err := s.db.Exec(fmt.Sprintf("XA START 'o%d'; INSERT INTO other VALUES (%[1]d, 0) ON DUPLICATE KEY UPDATE n = n + 1; "+
-					"XA END 'o%[1]d'; XA PREPARE 'o%[1]d'; XA COMMIT 'o%[1]d'", writer)); err != nil {
+					"UPDATE t SET n = 1 - n WHERE id = %[1]d; XA END 'o%[1]d'; XA PREPARE 'o%[1]d'; XA COMMIT 'o%[1]d'", writer)); err != nil {
 					c.t.Error(err)
 					return
 				}
@@ -175,7 +175,8 @@ func (w loggedTable) writesDuringSnapshot(c *changeCase) {
 				}
 				_, _ = s.db.Exec(fmt.Sprintf("XA START 'w%d'", writer)) // after a deadlock, the transaction is rolled back
 				write(s, rng)
-				if _, err := s.db.Exec(fmt.Sprintf("XA END 'w%d'; XA PREPARE 'w%[1]d'; XA COMMIT 'w%[1]d'", writer)); err != nil {
+				ending := []string{"XA PREPARE $; XA COMMIT $", "XA PREPARE $; XA COMMIT $", "XA COMMIT $ ONE PHASE"}[i%3]
+				if _, err := s.db.Exec(strings.ReplaceAll("XA END $; "+ending, "$", fmt.Sprintf("'w%d'", writer))); err != nil {
 					_, _ = s.db.Exec(fmt.Sprintf("XA ROLLBACK 'w%d'", writer))
 				}
 			}
@@ -372,7 +373,7 @@ var mysqlLogCases = map[string]func(c *changeCase){
 	},
 	"log_under_random_ddl": func(c *changeCase) {
 		rng := rand.New(rand.NewPCG(*captureFirst, 79))
-		m := c.startedLog("INSERT INTO t (id) SELECT i + 2 FROM " + counting(40) + "; CREATE TABLE h AS SELECT id, n FROM t")
+		m := c.startedLog("INSERT INTO t (id, n) SELECT i + 2, 0 FROM " + counting(40) + "; CREATE TABLE h AS SELECT id, n FROM t")
 		changes := int64(0)
 		for range 200 {
 			statement := randomMySQL(rng)

@@ -42,8 +42,8 @@ import (
 // their number. If that is n, a place is safe if at least n logged transactions follow it. So a retry keeps its low
 // place, and lets the log grow past it.
 //
-// An XA transaction logs its rows when it is prepared, which may be before the window. So its commit spoils the window, unless
-// it is known to have no rows of the table. To learn that, a retry also reads the log from the low place of the spoiled window.
+// An XA transaction logs its rows when it is prepared, which may be before the window. They count at its commit, which spoils
+// the window if they were not read. So a retry also reads the log from the low place of the spoiled window.
 
 // enumOrder and setOrder begin the ColumnOrder of an ENUM or a SET. The labels follow, separated by NUL. Apart from
 // these, IntegerOrder and Bytewise, a ColumnOrder is SQL that converts a parameter to the column's type, so that the
@@ -328,15 +328,26 @@ type window struct {
 	// above 0, one before low may have been invisible.
 	checked   capture.Place
 	invisible int
+	changedRows
+}
+
+// changedRows has what one or several transactions have done to a table.
+type changedRows struct {
 	// rows has the last version of each row that was changed, by the text of its key. It is nil for one that was deleted.
 	rows    map[string][]*string
-	spoiled bool // it has too many rows, or a statement whose effect on them is not plain
+	spoiled bool // there are too many rows, or a statement whose effect on them is not plain
+}
+
+// add applies the changes of a later transaction.
+func (w *window) add(later changedRows) {
+	maps.Copy(w.rows, later.rows)
+	w.spoiled = later.spoiled || len(w.rows) > capture.MostTouched
 }
 
 // openWindow begins a window at *low, which it sets to the end of the log if it is zero. It counts the transactions that may be logged
 // but not yet visible. It fails with errPageUncertain if there are any, and the log has not grown past *low.
 func (r *exactReader) openWindow(ctx context.Context, low *capture.Place) (w *window, err error) {
-	w = &window{rows: map[string][]*string{}}
+	w = &window{changedRows: changedRows{rows: map[string][]*string{}}}
 	if w.checked, _, err = r.end(ctx); err != nil {
 		return nil, err
 	}
@@ -371,34 +382,39 @@ func (r *exactReader) closeWindow(ctx context.Context, w *window) (err error) {
 		return err
 	}
 	var txn binlogTransaction
-	touches := false               // the current transaction has changed the table
-	unrelated := map[string]bool{} // by the ID of a prepared XA transaction: it has not
+	var current changedRows
+	prepared := map[string]changedRows{} // by the ID of an XA transaction
 	err = r.scan(ctx, cmp.Or(r.spoiledLow, w.low), nil, w.high, func(e *replication.BinlogEvent) error {
 		inside := !r.here.Before(w.low)
 		return unpacked(e, func(e *replication.BinlogEvent) (err error) {
 			switch x := e.Event.(type) {
 			case *replication.RowsEvent:
-				touches = touches || r.id(nameOf(x.Table)) == r.id(r.table.QualifiedName)
-				if inside {
-					err = r.collect(ctx, w, e.Header, x)
-				}
+				err = r.collect(ctx, &current, e.Header, x)
 			case *replication.QueryEvent:
-				text := strings.ToLower(string(x.Query))
-				spoils := r.isNamedIn(text)
-				touches = touches || spoils
-				if xid, ok := strings.CutPrefix(text, "xa end "); ok {
-					unrelated[xid], spoils = !touches, touches
-				} else if xid, ok := strings.CutPrefix(text, "xa commit "); ok {
-					spoils = !unrelated[xid]
-				}
-				w.spoiled = inside && (spoils || strings.HasPrefix(text, "rollback") && len(w.rows) > 0)
-			}
-			if txn.observe(e) {
-				touches = false
-				if inside && r.here.Before(w.checked) {
-					w.invisible--
+				text := string(x.Query)
+				if xid, commits := strings.CutPrefix(text, "XA COMMIT "); commits {
+					var known bool
+					current, known = prepared[xid]
+					current.spoiled = current.spoiled || !known
+				} else if strings.HasPrefix(text, "ROLLBACK") && len(current.rows) > 0 || r.isNamedIn(text) {
+					current.spoiled = true
 				}
 			}
+			if !txn.observe(e) {
+				return err
+			}
+			if preparesXA(e) {
+				prepared[txn.xid] = current
+				// Queries see no prepared rows, except in an engine without transactions.
+				current = changedRows{spoiled: !r.innoDB && (current.spoiled || len(current.rows) > 0)}
+			}
+			if inside {
+				w.add(current)
+			}
+			if inside && r.here.Before(w.checked) {
+				w.invisible--
+			}
+			current = changedRows{}
 			if w.spoiled {
 				return errPageUncertain
 			}
@@ -427,18 +443,20 @@ func (r *exactReader) isNamedIn(statement string) bool {
 	return slices.ContainsFunc(tokenize(statement), func(t token) bool { return strings.EqualFold(t.text, r.table.Name) })
 }
 
-// collect adds the rows of an event to the window, if they belong to the table. Incomplete or too many rows spoil the window.
-func (r *exactReader) collect(ctx context.Context, w *window, h *replication.EventHeader, e *replication.RowsEvent) error {
+// collect adds the rows of an event to c, if they belong to the table. Incomplete or too many rows spoil c.
+func (r *exactReader) collect(ctx context.Context, c *changedRows, h *replication.EventHeader, e *replication.RowsEvent) error {
 	t := r.table
-	if len(e.Rows) == 0 || r.id(nameOf(e.Table)) != r.id(t.QualifiedName) {
+	if c.spoiled || len(e.Rows) == 0 || r.id(nameOf(e.Table)) != r.id(t.QualifiedName) {
 		return nil
+	} else if c.rows == nil {
+		c.rows = map[string][]*string{}
 	}
 	d := &rowDecoder{RowOrigin: t.RowOrigin, columns: t.columns}
 	_, failed := e.Rows[0][0].(undecodable)
-	w.spoiled = failed || !t.all.Fits(e.Table) || len(w.rows) > capture.MostTouched ||
+	c.spoiled = failed || !t.all.Fits(e.Table) || len(c.rows) > capture.MostTouched ||
 		slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 }) ||
 		h.EventType == replication.PARTIAL_UPDATE_ROWS_EVENT && d.hasPartialValues(e.Rows)
-	for i := 0; i < len(e.Rows) && !w.spoiled; i++ {
+	for i := 0; i < len(e.Rows) && !c.spoiled; i++ {
 		row, err := r.decodeRow(ctx, d, e.Table, e.Rows[i])
 		if err != nil {
 			return err
@@ -447,7 +465,7 @@ func (r *exactReader) collect(ctx context.Context, w *window, h *replication.Eve
 		if e.Type() == replication.EnumRowsEventTypeDelete || e.Type() == replication.EnumRowsEventTypeUpdate && i%2 == 0 {
 			row = nil
 		}
-		w.rows[key] = row
+		c.rows[key] = row
 	}
 	return nil
 }

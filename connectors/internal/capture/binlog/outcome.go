@@ -83,7 +83,7 @@ func (o *outcome) observe(file string, e *replication.BinlogEvent) {
 			o.tables = append(o.tables, nameOf(x.Table))
 		}
 	case *replication.GenericEvent:
-		if e.Header.EventType == replication.XA_PREPARE_LOG_EVENT && len(x.Data) > 0 && x.Data[0] == 0 { // else it commits in one phase
+		if preparesXA(e) {
 			o.prepared = o.bounds.xid
 		}
 	case *replication.QueryEvent: // the server generates these statements, always in this spelling
@@ -387,4 +387,10 @@ func (f *follower) emitCommitted(ctx context.Context, o *outcome, events []numbe
 		}
 	}
 	return nil
+}
+
+// preparesXA reports whether an event ends the first phase of an XA transaction. A commit in one phase has an event of the same type.
+func preparesXA(e *replication.BinlogEvent) bool {
+	x, ok := e.Event.(*replication.GenericEvent)
+	return ok && e.Header.EventType == replication.XA_PREPARE_LOG_EVENT && len(x.Data) > 0 && x.Data[0] == 0
 }
