@@ -32,7 +32,7 @@ import (
 // privilegeWords matches the statements that may change what the user may read.
 var privilegeWords = regexp.MustCompile(`(?i)\b(grant|revoke|privileges|role)\b`)
 
-// revokingWords matches those of them that may take a privilege away.
+// revokingWords matches those of them that may remove a privilege.
 var revokingWords = regexp.MustCompile(`(?i)\b(revoke|role)\b`)
 
 // The numbers of the server's errors.
