@@ -396,6 +396,7 @@ func (r *exactReader) closeWindow(ctx context.Context, w *window) (err error) {
 					var known bool
 					current, known = prepared[xid]
 					current.spoiled = current.spoiled || !known
+					delete(prepared, xid)
 				} else if strings.HasPrefix(text, "ROLLBACK") && len(current.rows) > 0 || r.isNamedIn(text) {
 					current.spoiled = true
 				}

@@ -46,7 +46,7 @@ func maySelect(privileges *string) bool {
 // privilegeStatement handles a logged statement that privilegeWords matches.
 //
 // Equal grants do not prove that nothing has changed. While the source was behind the log, a privilege may have been revoked and granted
-// again, and a snapshot in between has then missed a table or a column. So a statement that may revoke one always causes a review. That
+// again, and the catalog has then lacked a table or a column in between. So a statement that may revoke one always causes a review. That
 // review also serves the statements which are already in the log, so a backlog of them costs only one.
 func (f *follower) privilegeStatement(ctx context.Context, text string) (err error) {
 	always := revokingWords.MatchString(text) && f.reviewedUpTo.Before(f.here)
